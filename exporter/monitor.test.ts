@@ -13,6 +13,7 @@ test("a block that waits is lag at once, and a sink that takes none for a minute
   // Another exporter's progress counts, and opening the sink again does not.
   vi.advanceTimersByTime(maxStallMs - 1);
   monitor.opened(5);
+  monitor.sawHead(7);
   vi.advanceTimersByTime(maxStallMs - 1);
   monitor.opened(5);
   monitor.sawHead(8);
@@ -24,4 +25,19 @@ test("a block that waits is lag at once, and a sink that takes none for a minute
   monitor.progressed({ height: 8, head: 8, time: Date.now(), bookings: 1 });
   vi.advanceTimersByTime(2 * maxStallMs);
   expect(monitor.status()).toMatchObject({ phase: "Exporting", reason: "", lagBlocks: 0 });
+});
+
+test("the sink is not blamed for blocks that the sources have proven, but do not serve", () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const monitor = createMonitor("books");
+  monitor.sawHead(9);
+  monitor.progressed({ height: 4, head: 9, time: Date.now(), bookings: 1 });
+  vi.advanceTimersByTime(maxStallMs);
+  expect(monitor.status()).toMatchObject({ reason: "", lagBlocks: 5, lagSeconds: 60 });
+  // The sink's minute begins when it is given a block.
+  monitor.sawHead(9);
+  expect(monitor.status().reason).toBe("");
+  vi.advanceTimersByTime(maxStallMs);
+  expect(monitor.status().reason).toBe("SinkUnavailable");
 });

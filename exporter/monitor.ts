@@ -13,12 +13,11 @@ export function createMonitor(name: string) {
   let state: Omit<ExportStatus, "lagSeconds"> = { phase: "Starting", reason: "", message: "", height: 0 };
   let completeUntil = 0;
   let head = 0;
-  /** Since when the sink has stood at its height while a later block waited, by `Date.now()`. */
+  /** Since when the sink has stood at its height although it was given a later block, by `Date.now()`. */
   let stalledSince: number | undefined;
 
   function moveTo(height: number): void {
-    if (height >= head) stalledSince = undefined;
-    else if (height !== state.height || stalledSince === undefined) stalledSince = Date.now();
+    if (height !== state.height) stalledSince = undefined;
     const lag = head > 0 && state.phase !== "Stopped" && { lagBlocks: Math.max(0, head - height) };
     state = { ...state, height, ...lag };
   }
@@ -56,11 +55,14 @@ export function createMonitor(name: string) {
     sawHead(height: number): void {
       head = height;
       moveTo(state.height);
+      stalledSince ??= Date.now();
     },
     progressed({ height, head: newest, time, bookings }: Progress): void {
       head = newest;
       state = { phase: "Exporting", reason: "", message: "", height: state.height };
       moveTo(height);
+      // If later blocks are missing now, it is the sources that owe them.
+      stalledSince = undefined;
       completeUntil = time;
       metrics.count("swarm_exporter_bookings_total", {}, bookings);
     },

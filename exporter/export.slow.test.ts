@@ -23,6 +23,7 @@ import { allSettled } from "../validator/driver/testing/swarm-helpers.ts";
 import { connectSources } from "./connect-sources.ts";
 import { advance } from "./cursor.ts";
 import { createExport, maxIdleBlocks } from "./export.ts";
+import { createMemoryChannel } from "./fabric/testing/memory-channel.ts";
 import { recordsOf } from "./kafka/record.ts";
 import { createPostgresSink } from "./postgres/sink.ts";
 import { CursorMovedError, type Sink, SinkRefusedError } from "./sink.ts";
@@ -203,6 +204,18 @@ test("an idle chain rarely moves an appended cursor, and the next commit proves 
   }
   const spans = commit.mock.calls.map(([{ before, after }]) => `${before?.height ?? 0}-${after.height}`);
   expect(spans).toEqual(["0-1", "1-12", `12-${12 + maxIdleBlocks}`]);
+});
+
+test("a new epoch reaches Fabric without a payment, so that retired keys prove nothing there", async () => {
+  const served = await serveChain();
+  const channel = createMemoryChannel(exportedChain(served.chain));
+  const { catchUp } = exportOf(channel.sink(), [served]);
+  served.pay("last");
+  await catchUp();
+  served.chain.execute([], [{ kind: "set-calendar", currency: "EUR", calendar: closingOnWeekdaysAt("12:00") }]);
+  served.chain.execute([]);
+  await catchUp();
+  expect(await channel.client.books()).toMatchObject({ entries: 1, cursor: { trusted: { set: { epoch: 1 } } } });
 });
 
 test("a source that never answers does not hold up an export that has caught up", async () => {

@@ -77,8 +77,12 @@ export function createExport(options: ExportOptions) {
     options.onRestored?.(restore);
   }
 
+  // A sink that verifies proofs for itself would trust retired keys until it is given the new epoch.
   const mustStore = ({ stored }: Position, { bookings, after }: NextRange) =>
-    !stored || bookings.length > 0 || sink.overwritesCursor || after.height - stored.height >= maxIdleBlocks;
+    after.trusted.set.epoch !== stored?.trusted.set.epoch ||
+    bookings.length > 0 ||
+    sink.overwritesCursor ||
+    after.height - stored.height >= maxIdleBlocks;
 
   async function copyRanges(at: Position): Promise<void> {
     let next = await reader.next(at.read);

@@ -14,7 +14,13 @@ import { SecurityLogService } from "../../protocol/proto/validator/v1/security_l
 import { SettlementService } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { rpcLimits } from "../../validator/config.ts";
 import type { ReceivedQuery } from "../../validator/driver/service-interfaces.ts";
-import { type Caller, callerKey, isKnownCaller, mayOperate } from "../../validator/rpc/access/authorization.ts";
+import {
+  type Caller,
+  callerKey,
+  groupOf,
+  isKnownCaller,
+  mayOperate,
+} from "../../validator/rpc/access/authorization.ts";
 import { callerGone, forbidden, invalid, retryLater } from "../../validator/rpc/errors.ts";
 import { type RpcServer, startRpcServer } from "../../validator/rpc/http2-server.ts";
 import { createWatchers } from "../../validator/rpc/limits/streams.ts";
@@ -259,6 +265,7 @@ export async function startArchiveServer(config: ArchiverConfig, archive: Served
         return undefined;
       }
     },
+    gateways,
     maxRequestBytes: (method) => maxBytesByMethod[method] ?? 4 << 10,
     shed() {},
     routes(router) {
@@ -274,6 +281,7 @@ export async function startArchiveServer(config: ArchiverConfig, archive: Served
       routeLists(router, {
         calls,
         gateways,
+        directory: services.directory,
         onRead: archive.onRead,
         read: (query) =>
           createRead(archive)((snapshot, destination) =>
@@ -283,7 +291,8 @@ export async function startArchiveServer(config: ArchiverConfig, archive: Served
       router.rpc(
         SecurityLogService.method.fileSecurityLog,
         calls.unary(async ({ lines }, context) => {
-          if (!mayOperate(context.values.get(callerKey), gateways)) throw forbidden("file a security log");
+          const caller = context.values.get(callerKey);
+          if (!mayOperate(caller, gateways) && !groupOf(caller)) throw forbidden("file a security log");
           await fileSecurityLines(archive.securityLogs, "gateway", lines).catch((error: unknown) => {
             throw error instanceof StoreError ? retryLater(Code.Unavailable, error.message, 1_000) : error;
           });

@@ -39,8 +39,12 @@ export async function makeAuthority(name = "CN=authority", parent?: Authority, i
 
 let issued = 10;
 
-/** Issues a certificate for the loopback address, or for a DNS name. */
-export async function issueCertificate(authority: Authority, subject: string, dns?: string): Promise<Issued> {
+/** Issues a certificate for the loopback address, or for these DNS names. */
+export async function issueCertificate(
+  authority: Authority,
+  subject: string,
+  dns?: string | readonly string[],
+): Promise<Issued> {
   const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.create(
     {
@@ -51,9 +55,11 @@ export async function issueCertificate(authority: Authority, subject: string, dn
       signingKey: authority.keys.privateKey,
       signingAlgorithm: algorithm,
       extensions: [
-        new x509.SubjectAlternativeNameExtension([
-          dns === undefined ? { type: "ip", value: "127.0.0.1" } : { type: "dns", value: dns },
-        ]),
+        new x509.SubjectAlternativeNameExtension(
+          dns === undefined
+            ? [{ type: "ip", value: "127.0.0.1" }]
+            : [dns].flat().map((value) => ({ type: "dns" as const, value })),
+        ),
       ],
     },
     crypto,

@@ -3,7 +3,7 @@
  * caller gets INTERNAL, the log gets the stack.
  */
 import { Code, ConnectError, type HandlerContext } from "@connectrpc/connect";
-import { type Caller, callerKey, siteOf } from "./access/authorization.ts";
+import { type Caller, callerKey, limitedRightsOf, siteOf } from "./access/authorization.ts";
 import { auditCall, type RecordAction } from "./access/call-audit.ts";
 import { forbidden } from "./errors.ts";
 import { createConcurrencyLimiter } from "./limits/concurrency.ts";
@@ -41,9 +41,8 @@ export function createMiddleware({ metrics, log, knows, note, chainId }: Middlew
   const withConcurrencyLimit = createConcurrencyLimiter();
   const admit = (context: HandlerContext): void => {
     const caller = context.values.get(callerKey);
-    const site = siteOf(caller);
-    if (site && !site.methods.has(context.method.name))
-      throw forbidden(`call ${context.method.name} from another site`);
+    if (limitedRightsOf(caller)?.methods.has(context.method.name) === false)
+      throw forbidden(`call ${context.method.name} from ${siteOf(caller) ? "another site" : "a group of gateways"}`);
     if (!knows(caller)) throw forbidden("call this validator: its subject is unknown");
     if (chainId !== undefined && (context.requestHeader.get("chain-id") ?? chainId) !== chainId)
       throw new ConnectError(`this is an archive of another chain, ${chainId}`, Code.Unavailable);

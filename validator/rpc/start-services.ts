@@ -6,7 +6,7 @@ import { maxGovernanceBytes } from "../../protocol/codec/block.ts";
 import { maxMessagePayments } from "../../protocol/codec/payment-message.ts";
 import { maxPrivateQueries } from "../../protocol/codec/private-payload.ts";
 import type { ValidatorConfig } from "../config.ts";
-import { archiverZoneOf, type Caller, isKnownCaller, mayOperate } from "./access/authorization.ts";
+import { archiverZoneOf, type Caller, groupOf, isKnownCaller, mayOperate } from "./access/authorization.ts";
 import { keepInTrail } from "./access/call-audit.ts";
 import { createPrivateAccessAudit } from "./access/private-access-audit.ts";
 import type { Host } from "./host-process-interface.ts";
@@ -50,7 +50,8 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
   const { operators = [], gateways = [], backups = [], archivers = [], readers = [] } = config.tls ?? {};
   const { relayers = [], agents = [] } = config.tls ?? {};
   const named = [...operators, ...gateways, ...backups, ...readers, ...relayers, ...agents];
-  const hasRole = (caller: Caller) => mayOperate(caller, named) || archiverZoneOf(caller, archivers) !== undefined;
+  const hasRole = (caller: Caller) =>
+    mayOperate(caller, named) || groupOf(caller) !== undefined || archiverZoneOf(caller, archivers) !== undefined;
   const knows = (caller: Caller) => hasRole(caller) || isKnownCaller(caller, [], () => host.services()?.directory());
   const calls = createMiddleware({ metrics, log, knows, note: host.note });
   const auditAccess = createPrivateAccessAudit(host.note);
@@ -76,6 +77,7 @@ export function startRpc(options: RpcOptions): Promise<RpcServer> {
     limits: config.limits,
     knows,
     hasRole,
+    gateways,
     keepSecurityLine: keepInTrail(host.note),
     sites: () => host.services()?.sites(),
     banks: () => host.services()?.directory(),

@@ -11,7 +11,14 @@ import {
   SettlementService,
 } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { BlockPrunedError } from "../../../validator/driver/service-interfaces.ts";
-import { type Caller, callerKey, mayOperate } from "../../../validator/rpc/access/authorization.ts";
+import {
+  type Caller,
+  callerKey,
+  groupOf,
+  mayActFor,
+  mayOperate,
+  type Subjects,
+} from "../../../validator/rpc/access/authorization.ts";
 import { callerGone, forbidden, invalid } from "../../../validator/rpc/errors.ts";
 import type { Middleware } from "../../../validator/rpc/middleware.ts";
 import { mapConcurrently, storeConcurrency } from "../../stores/object-store.ts";
@@ -22,14 +29,17 @@ interface ListOptions {
   readonly calls: Middleware;
   /** Client subjects that may act for every institution. */
   readonly gateways: readonly string[];
+  readonly directory: () => Subjects;
   /** Is told of each caller that is given personal data. */
   readonly onRead: (caller: Caller) => void;
   readonly read: <Answer>(query: (context: ReadContext) => Promise<Answer>) => Promise<Answer>;
 }
 
-export function routeLists(router: ConnectRouter, { calls, gateways, onRead, read }: ListOptions): void {
+export function routeLists(router: ConnectRouter, { calls, gateways, directory, onRead, read }: ListOptions): void {
   function checkCall(context: HandlerContext, institution: number): void {
-    if (!mayOperate(context.values.get(callerKey), gateways)) throw forbidden("read a bank's list");
+    const caller = context.values.get(callerKey);
+    const isOwn = groupOf(caller) && mayActFor(caller, [institution], directory());
+    if (!isOwn && !mayOperate(caller, gateways)) throw forbidden("read a bank's list");
     if (institution >= commonList) throw invalid("institution", `must be below ${commonList}`);
   }
   router.rpc(

@@ -32,6 +32,8 @@ export type Caller =
       readonly principal?: string | undefined;
       /** Present for a client of another site. It follows the chain while the connection is open. */
       site?: SiteRights | undefined;
+      /** Present for a group of the own gateways. */
+      readonly group?: SiteRights | undefined;
     };
 
 /** Carries the caller from the connection to the implementation. By default it allows nothing. */
@@ -41,6 +43,11 @@ export const callerKey: ContextKey<Caller> = createContextKey<Caller>(
 );
 
 export const siteOf = (caller: Caller): SiteRights | undefined => (caller.kind === "local" ? undefined : caller.site);
+
+export const groupOf = (caller: Caller): SiteRights | undefined => (caller.kind === "local" ? undefined : caller.group);
+
+/** Returns the banks and methods of a caller that has only some: another site's client, or a group of gateways. */
+export const limitedRightsOf = (caller: Caller): SiteRights | undefined => groupOf(caller) ?? siteOf(caller);
 
 /** Names a caller in quotas and in the audit trail. All clients of another site are one party, and so are a bank's. */
 export function partyOf(caller: Caller): string {
@@ -70,7 +77,7 @@ export function isKnownCaller(
   named: readonly string[],
   directory: () => Subjects | undefined,
 ): boolean {
-  if (caller.kind === "local" || caller.site || named.includes(caller.subject)) return true;
+  if (caller.kind === "local" || limitedRightsOf(caller) || named.includes(caller.subject)) return true;
   return grantsOf(caller, directory()).length > 0;
 }
 
@@ -87,8 +94,8 @@ export function mayActFor(
   role: "read" | "pay" = "read",
 ): boolean {
   if (caller.kind === "local") return true;
-  if (institutions.some((index) => caller.site?.institutions.has(directory.institutions[index]?.bic ?? "")))
-    return true;
+  const served = limitedRightsOf(caller)?.institutions;
+  if (institutions.some((index) => served?.has(directory.institutions[index]?.bic ?? ""))) return true;
   return grantsOf(caller, directory).some(
     ({ institution, principal }) => institutions.includes(institution) && principal.roles.includes(role),
   );

@@ -2,8 +2,9 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { afterAll, expect, test, vi } from "vitest";
 import { issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
+import { bankName } from "../../../protocol/gateway-groups.ts";
 import { allInstitutions } from "../services/settlement.ts";
-import { createClients, paymentMessage, scriptedServices, startTlsServer } from "../testing/servers.ts";
+import { createClients, paymentBundle, paymentMessage, scriptedServices, startTlsServer } from "../testing/servers.ts";
 
 const authority = await makeAuthority();
 const { services } = scriptedServices();
@@ -65,4 +66,37 @@ test("a reader gets a payment's signed records without its customers", async () 
   vi.spyOn(services, "privatePayload").mockResolvedValueOnce(found);
   const answer = await (await as("readers")).settlement.getPrivate({ messages });
   expect([answer.signed, answer.contents].map(([bytes]) => bytes?.length)).toEqual([signed.length, 0]);
+});
+
+const [ownBank, otherBank] = services.directory().institutions.map(({ bic }) => bic);
+const asGroup = async (subject: string) =>
+  createClients(server.url, {
+    ca: authority.cert,
+    ...(await issueCertificate(authority, subject, [bankName(ownBank!)])),
+  });
+const isDenied = { code: Code.PermissionDenied };
+
+test("a group of gateways acts and reads only for the banks that its certificate names", async () => {
+  const { settlement, admin } = await asGroup("OU=group-north,CN=gateways");
+  const watch = (bics: string[]) =>
+    settlement.watchSettlements({ fromHeight: 1n, institution: allInstitutions, bics })[Symbol.asyncIterator]().next();
+  await settlement.submit({ message: paymentMessage(0) });
+  await settlement.getAccounts({ institution: 0 });
+  await watch([ownBank!]);
+  for (const call of [
+    () => settlement.submit({ message: paymentMessage(1) }),
+    () => settlement.submit({ message: paymentBundle([0, 1]) }),
+    () => settlement.getAccounts({ institution: 1 }),
+    () => settlement.listPending({ institution: 1 }),
+    () => watch([ownBank!, otherBank!]),
+    () => settlement.getBlockRange({ fromHeight: 1n }),
+    () => settlement.getLinks({}),
+    () => admin.submitGovernance({ transaction: Uint8Array.of(1, 2) }),
+  ])
+    await expect(call(), String(call)).rejects.toMatchObject(isDenied);
+});
+
+test("a bank's name gives no right to a group of anything but gateways, nor to a certificate without a group", async () => {
+  for (const subject of ["OU=group-north,CN=readers", "CN=other"])
+    await expect((await asGroup(subject)).settlement.getAccounts({ institution: 0 })).rejects.toMatchObject(isDenied);
 });

@@ -13,7 +13,7 @@ import {
 import { readClientCertificate } from "../../../protocol/bank-certificates.ts";
 import type { Site } from "../../../protocol/ledger/state/membership/site.ts";
 import { type Caller, grantsOf, type Subjects } from "./authorization.ts";
-import { siteRightsOf } from "./site-rights.ts";
+import { groupRightsOf, siteRightsOf } from "./site-rights.ts";
 
 interface Authenticated {
   readonly caller: Caller;
@@ -29,6 +29,8 @@ export interface SessionCallersOptions {
   readonly banks?: () => Subjects | undefined;
   /** Subjects with a role in the configuration. From the own authority they have that role and no site's rights. */
   readonly hasRole?: (caller: Caller) => boolean;
+  /** The subjects of gateways, from which those of their groups follow. */
+  readonly gateways?: readonly string[];
 }
 
 /** Interval at which connections without new calls follow a change of sites or of a bank's access, ms. */
@@ -37,7 +39,7 @@ const sitesCheckMs = 250;
 const isOfBank = (caller: Caller) => caller.kind === "certificate" && caller.bank !== undefined && !caller.site;
 
 /** `ca`: the own authorities and their revocation lists, PEM. */
-export function createSessionCallers({ sites, banks, hasRole }: SessionCallersOptions, ca = "") {
+export function createSessionCallers({ sites, banks, hasRole, gateways = [] }: SessionCallersOptions, ca = "") {
   const open = new Map<ServerHttp2Session, Authenticated>();
   let ownAuthorities = parsePemCertificates(ca);
   let known = sites?.();
@@ -78,7 +80,8 @@ export function createSessionCallers({ sites, banks, hasRole }: SessionCallersOp
     // Node calls a resumed session authorized even if it never had a certificate.
     if (!leaf) return "the client has no certificate";
     const subject = socket.authorized ? subjectOf(leaf) : "";
-    const own = { kind: "certificate", subject, address: socket.remoteAddress } as const;
+    const group = socket.authorized ? groupRightsOf(leaf, gateways) : undefined;
+    const own = { kind: "certificate", subject, group, address: socket.remoteAddress } as const;
     const valid = validClientPath(chain, Date.now());
     // The own authority is on the chain too, which must not bring a revoked certificate back.
     const isDecided = socket.authorized ? hasRole?.(own) : leadsTo(valid, ownAuthorities);

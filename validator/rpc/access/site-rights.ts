@@ -1,10 +1,14 @@
-/** The rights of other sites' clients. They follow the key that signed a certificate, whatever its subject says. */
+/**
+ * The rights of clients that act for some banks only: other sites' clients, and groups of gateways. A site's follow the
+ * key that signed a certificate, whatever its subject says.
+ */
 import type { X509Certificate } from "node:crypto";
 import { leadsTo, parseCertificates, subjectOf } from "../../../lib/net/site-tls.ts";
+import { readGroup } from "../../../protocol/gateway-groups.ts";
 import { type Site, type SubjectRole, subjectEntry } from "../../../protocol/ledger/state/membership/site.ts";
 
 export interface SiteRights {
-  /** Name of the site; several joined by `+` if they publish the same authority and subject. */
+  /** Name of the group, or of the site; several joined by `+` if they publish the same authority and subject. */
   readonly name: string;
   /** BICs of the institutions that the caller acts for. */
   readonly institutions: ReadonlySet<string>;
@@ -41,6 +45,22 @@ const gatewayMethods = [
   "SubmitGovernance",
 ];
 
+/** A group of the own gateways also reads the archive. It does not govern, as the others of them cannot. */
+const groupMethods: ReadonlySet<string> = new Set([
+  ...gatewayMethods.filter((method) => !["SubmitGovernance", "GetFinalBlock"].includes(method)),
+  "ListRecalls",
+  "ReadBankList",
+  "ReadExcerpts",
+  "FileSecurityLog",
+]);
+
+/** Returns the rights of a certificate of the own authority; undefined unless it is of a group of these gateways. */
+export function groupRightsOf(leaf: X509Certificate, gateways: readonly string[]): SiteRights | undefined {
+  const group = readGroup(subjectOf(leaf), leaf.subjectAltName);
+  if (!group || !gateways.includes(group.gateways)) return undefined;
+  return { name: group.name, institutions: group.bics, methods: groupMethods };
+}
+
 /** What each kind of another site's clients may call. Its seats call nothing here, so `server` is not among them. */
 const clientRoles: readonly { role: SubjectRole; methods: readonly string[]; actsForInstitutions: boolean }[] = [
   { role: "gateway", methods: gatewayMethods, actsForInstitutions: true },
@@ -67,16 +87,19 @@ function authoritiesOf({ profile: { authorities } }: Site): readonly X509Certifi
  */
 export function siteRightsOf(path: readonly X509Certificate[], sites: readonly Site[]): SiteRights | undefined {
   const subject = path[0] ? subjectOf(path[0]) : "";
+  const group = readGroup(subject, path[0]?.subjectAltName);
+  const entryOf = (role: SubjectRole) => subjectEntry(role, (role === "gateway" && group?.gateways) || subject);
   const grants = sites.flatMap((site) =>
     clientRoles
-      .filter(({ role }) => site.profile.subjects.includes(subjectEntry(role, subject)))
+      .filter(({ role }) => site.profile.subjects.includes(entryOf(role)))
       .filter(() => leadsTo(path, authoritiesOf(site)))
       .map((grant) => ({ ...grant, site })),
   );
   if (grants.length === 0) return undefined;
+  const bics = new Set(grants.flatMap((grant) => (grant.actsForInstitutions ? grant.site.institutions : [])));
   return {
     name: [...new Set(grants.map(({ site }) => site.name))].join("+"),
-    institutions: new Set(grants.flatMap((grant) => (grant.actsForInstitutions ? grant.site.institutions : []))),
+    institutions: group ? bics.intersection(group.bics) : bics,
     methods: new Set(grants.flatMap(({ methods }) => methods)),
   };
 }

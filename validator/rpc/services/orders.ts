@@ -5,7 +5,7 @@ import { isProposal, parseTransaction } from "../../../protocol/ledger/state/gov
 import { isNettingAction } from "../../../protocol/netting/actions.ts";
 import { SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { ValidatorServices } from "../../driver/service-interfaces.ts";
-import { type Caller, callerKey, grantsOf, mayOperate, siteOf } from "../access/authorization.ts";
+import { type Caller, callerKey, grantsOf, limitedRightsOf, mayOperate } from "../access/authorization.ts";
 import { forbidden, invalid, retryLater } from "../errors.ts";
 import type { Middleware } from "../middleware.ts";
 
@@ -24,7 +24,7 @@ export function routeOrders(router: ConnectRouter, options: Options): void {
 
   /** Any bank may relay an order, and whoever serves banks. Those that only read or keep copies may not. */
   function mayRelay(caller: Caller): boolean {
-    if (siteOf(caller) || mayOperate(caller, [...agents, ...gateways, ...operators])) return true;
+    if (limitedRightsOf(caller) || mayOperate(caller, [...agents, ...gateways, ...operators])) return true;
     return grantsOf(caller, services().directory()).length > 0;
   }
 

@@ -7,15 +7,16 @@ import { clientsOver } from "../../../client/connect.ts";
 import { viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
 import { multipleInstitutions, resolutionLength } from "../../../protocol/codec/payment-message.ts";
 import { readPending } from "../../../protocol/codec/pending-payment.ts";
-import { bytesOf, someDigest } from "../../../protocol/codec/testing/arbitraries.ts";
-import { epoch, height, view } from "../../../protocol/consensus/types.ts";
+import { bytesOf } from "../../../protocol/codec/testing/arbitraries.ts";
+import { epoch, height, view, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { entryOutcomeLength, outcomesOf } from "../../../protocol/ledger/payments/bundle-execution.ts";
+import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
 import { isReceived, receiptCode, receiptTable } from "../../../protocol/ledger/state/receipt-codes.ts";
-import { SettledBlockSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
+import { MessageOutcomeSchema, SettledBlockSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { scriptedHost, scriptedServices, startTestServer } from "../testing/servers.ts";
 import { encodeResolutionFields } from "./resolution-encoding.ts";
 import { settledBlockMessage } from "./settled-block-encoding.ts";
-import { pendingMessage } from "./to-proto.ts";
+import { outcomeMessage, pendingMessage } from "./to-proto.ts";
 
 const institution = fc.oneof(fc.nat(3), fc.nat(0xff_ffff));
 const entry = fc.record({
@@ -54,21 +55,62 @@ const message = fc
   .tuple(fc.oneof(bundle, single), bytesOf(32), bytesOf(32))
   .map(([outcome, messageIdHash, messageHash]) => ({ ...outcome, messageIdHash, messageHash }));
 
-test("a bundle's entries are encoded like the messages that they stand for, in the same order", async () => {
-  const wanted = fc.option(fc.nat(3), { nil: undefined });
-  const property = fc.property(fc.array(message, { maxLength: 6 }), someDigest, wanted, (messages, block, only) => {
-    const head = { height: height(7), view: view(9), epoch: epoch(1), time: 1_767_225_600_000, block };
-    const settled = { ...head, receiptsRoot: new Uint8Array(32).fill(1), messages };
-    const [objects, encoded] = [{ ...settled, messages: messages.flatMap(outcomesOf) }, settled].map((each) =>
-      toBinary(
+const head = {
+  height: height(7),
+  view: view(9),
+  epoch: epoch(1),
+  time: 1_767_225_600_000,
+  block: zeroDigest,
+  receiptsRoot: new Uint8Array(32).fill(1),
+};
+const encode = (messages: readonly MessageOutcome[], wanted?: ReadonlySet<number>) =>
+  toBinary(SettledBlockSchema, create(SettledBlockSchema, settledBlockMessage({ ...head, messages }, wanted)));
+
+test("each stream gets its banks' outcomes as the library would encode them, in the block's order", async () => {
+  const banks = fc.option(fc.uniqueArray(fc.nat(3)), { nil: undefined });
+  const property = fc.property(fc.array(message, { maxLength: 6 }), fc.array(banks), (messages, streams) => {
+    for (const wanted of streams) {
+      const isWanted = ({ institution, creditors, asked = [] }: MessageOutcome) =>
+        [institution, ...creditors, ...asked].some((bank) => wanted?.includes(bank) ?? true);
+      const expected = fromBinary(SettledBlockSchema, encode([]));
+      const outcomes = messages.flatMap(outcomesOf).filter(isWanted).map(outcomeMessage);
+      const byLibrary = toBinary(
         SettledBlockSchema,
-        create(SettledBlockSchema, settledBlockMessage(each, only === undefined ? only : new Set([only]))),
-      ),
-    );
-    expect(fromBinary(SettledBlockSchema, encoded!)).toEqual(fromBinary(SettledBlockSchema, objects!));
-    expect(encoded).toEqual(objects);
+        create(SettledBlockSchema, {
+          ...expected,
+          messages: outcomes.map((each) => create(MessageOutcomeSchema, each)),
+        }),
+      );
+      expect(encode(messages, wanted && new Set(wanted))).toEqual(byLibrary);
+    }
   });
   await fc.assert(property);
+});
+
+test("a block is sorted once, so that a further group's stream reads only its own banks' messages", () => {
+  let reads = 0;
+  const hashes = { messageIdHash: new Uint8Array(32), messageHash: new Uint8Array(32) };
+  const messages = Array.from({ length: 100 }, (_, bank): MessageOutcome => {
+    const outcome = {
+      ...hashes,
+      institution: bank,
+      payments: 1,
+      settled: 1,
+      codes: Uint8Array.of(0),
+      creditors: [bank],
+    };
+    return new Proxy(outcome, {
+      get(target, name) {
+        reads += Number(bank >= 20);
+        return Reflect.get(target, name);
+      },
+    });
+  });
+  const groupFrom = (first: number) => new Set(Array.from({ length: 10 }, (_, at) => first + at));
+  encode(messages, groupFrom(0));
+  const forSorting = reads;
+  expect(fromBinary(SettledBlockSchema, encode(messages, groupFrom(10))).messages).toHaveLength(10);
+  expect([forSorting > 0, reads]).toEqual([true, forSorting]);
 });
 
 test("resolutions are encoded as the library encodes them", async () => {

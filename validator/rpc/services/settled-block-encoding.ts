@@ -5,19 +5,16 @@
 
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { createCache } from "../../../lib/cache.ts";
 import { copyWords, viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
 import { multipleInstitutions } from "../../../protocol/codec/payment-message.ts";
 import type { Resolution } from "../../../protocol/codec/pending-payment.ts";
-import {
-  entryOutcomeLength,
-  isUndecided,
-  outcomeOffset,
-  outcomesOf,
-} from "../../../protocol/ledger/payments/bundle-execution.ts";
+import { entryOutcomeLength, outcomeOffset } from "../../../protocol/ledger/payments/bundle-execution.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
-import { consumesNoId, isRejection, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
+import { isRejection, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { MessageOutcomeSchema, SettledBlockSchema } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { SettledBlock } from "../../driver/service-interfaces.ts";
+import { indexOutcomes, type OutcomeIndex, selectOutcomes } from "./outcome-index.ts";
 import { encodeResolutionFields } from "./resolution-encoding.ts";
 import { bytesOf, notificationMessage, outcomeMessage } from "./to-proto.ts";
 
@@ -41,18 +38,11 @@ export function settledBlockMessage(
       .map(notificationMessage),
   };
   const resolutions = (block.resolutions ?? []).filter((each) => !wanted || concerns(each, wanted));
-  const isWanted = ({ institution, creditors, asked = [] }: MessageOutcome) =>
-    wanted === undefined || wanted.has(institution) || [...creditors, ...asked].some((each) => wanted.has(each));
-  if (resolutions.length === 0 && !block.messages.some(({ entries }) => entries))
-    return { ...head, messages: block.messages.flatMap(outcomesOf).filter(isWanted).map(outcomeMessage) };
   const encoded = create(SettledBlockSchema, head);
+  const messages = encodeWanted(sortedOnce(block.messages), wanted);
   // The library writes a field that it does not know as a tag and its data, which may go on with further fields.
-  encoded.$unknown = block.messages.flatMap((message) => {
-    const { entries, codes } = message;
-    if (!entries && (isUndecided(message) || !isWanted(message))) return [];
-    const data = entries ? encodeEntries(entries, codes, wanted).subarray(1) : encodeMessage(message);
-    return data.length > 0 ? [{ no: messagesField, wireType: WireType.LengthDelimited, data }] : [];
-  });
+  encoded.$unknown =
+    messages.length > 0 ? [{ no: messagesField, wireType: WireType.LengthDelimited, data: messages.subarray(1) }] : [];
   if (resolutions.length > 0) {
     const data = encodeResolutionFields(resolutions).subarray(1);
     encoded.$unknown.push({
@@ -71,10 +61,54 @@ const awaitsFunder = receiptCode("awaits-funder");
 const concerns = ({ payment: { sender, receiver, reason }, code }: Resolution, wanted: ReadonlySet<number>) =>
   wanted.has(sender) || (wanted.has(receiver) && (code === 0 || reason === held || reason === awaitsFunder));
 
-/** Encodes the outcome of a message as the data of a field: its length and its bytes. */
+/** What the streams share of a block. */
+interface Sorted extends OutcomeIndex {
+  readonly messages: readonly MessageOutcome[];
+  /** Each is encoded when the first stream wants it: the messages other than bundles, and the whole block. */
+  readonly encoded: Map<MessageOutcome | "all", Uint8Array>;
+}
+
+/** All streams that keep up get a block within moments, and with the same list of messages. */
+const recentlySorted = createCache<readonly MessageOutcome[], Sorted>(8);
+
+function sortedOnce(messages: readonly MessageOutcome[]): Sorted {
+  const sorted = recentlySorted.get(messages) ?? { ...indexOutcomes(messages), messages, encoded: new Map() };
+  recentlySorted.set(messages, sorted);
+  return sorted;
+}
+
+/** Returns the occurrences of `SettledBlock.messages`, each with its tag of one byte. */
+function encodeWanted(sorted: Sorted, wanted: ReadonlySet<number> | undefined): Uint8Array {
+  const chosen = wanted && selectOutcomes(sorted, wanted);
+  if (chosen) return encodeOutcomes(sorted, chosen);
+  return sorted.encoded.getOrInsertComputed("all", () =>
+    encodeOutcomes(
+      sorted,
+      sorted.messageAt.map((_, outcome) => outcome),
+    ),
+  );
+}
+
 function encodeMessage(message: MessageOutcome): Uint8Array {
   const bytes = toBinary(MessageOutcomeSchema, create(MessageOutcomeSchema, outcomeMessage(message)));
-  return new BinaryWriter().bytes(bytes).finish();
+  return new BinaryWriter().tag(messagesField, WireType.LengthDelimited).bytes(bytes).finish();
+}
+
+/** `outcomes`: ascending. */
+function encodeOutcomes({ messages, messageAt, entryAt, encoded }: Sorted, outcomes: Uint32Array): Uint8Array {
+  const whole = (message: MessageOutcome) => encoded.getOrInsertComputed(message, () => encodeMessage(message));
+  let capacity = 0;
+  for (const outcome of outcomes) {
+    const message = messages[messageAt[outcome]!]!;
+    capacity += message.entries ? maxEntryBytes : whole(message).length;
+  }
+  const writer = new EntryWriter(capacity);
+  for (const outcome of outcomes) {
+    const message = messages[messageAt[outcome]!]!;
+    if (message.entries) writer.writeEntry(message.entries, entryAt[outcome]!, message.codes[entryAt[outcome]!]!);
+    else writer.writeBytes(whole(message));
+  }
+  return writer.finish();
 }
 
 const messagesField = SettledBlockSchema.field.messages.number;
@@ -106,47 +140,67 @@ function writeCode(out: Uint8Array, start: number, code: number): number {
   return at;
 }
 
-/** Encodes each entry's outcome as one of a block's messages, as the library would, omitting fields that are zero. */
-function encodeEntries(entries: Uint8Array, codes: Uint8Array, wanted: ReadonlySet<number> | undefined): Uint8Array {
-  const out = new Uint8Array(maxEntryBytes * codes.length);
-  const from = viewOf(entries);
-  const to = viewOf(out);
-  let at = 0;
-  const writeVarint = (value: number) => {
-    let rest = value;
-    for (; rest > 0x7f; rest >>>= 7) out[at++] = (rest & 0x7f) | 0x80;
-    out[at++] = rest;
-  };
-  const writeHash = (tag: number, start: number) => {
-    out[at] = tag;
-    out[at + 1] = 32;
-    copyWords(from, start, to, at + 2, 8);
-    at += 34;
-  };
-  for (let i = 0; i < codes.length; i++) {
-    const code = codes[i]!;
-    const entryStart = entryOutcomeLength * i;
-    const institution = from.getUint32(entryStart, true);
-    const creditor = from.getUint32(entryStart + outcomeOffset.credited, true);
-    if (consumesNoId(code) || (wanted && !wanted.has(institution) && !wanted.has(creditor))) continue;
-    out[at] = (messagesField << 3) | WireType.LengthDelimited;
-    const start = at + 2;
-    at = start;
-    if (institution > 0) {
-      out[at++] = institutionTag;
-      writeVarint(institution);
-    }
-    writeHash(messageIdHashTag, entryStart + outcomeOffset.messageIdHash);
-    writeHash(messageTag, entryStart + outcomeOffset.name);
-    at = writeCode(out, at, code);
-    if (creditor !== multipleInstitutions) {
-      out[at] = code === held ? askedTag : creditorsTag;
-      const length = at + 1;
-      at += 2;
-      writeVarint(creditor);
-      out[length] = at - length - 1;
-    }
-    out[start - 1] = at - start;
+/** Encodes the outcomes of entries as a block's messages, as the library would, omitting fields that are zero. */
+class EntryWriter {
+  readonly #out: Uint8Array;
+  readonly #to: DataView;
+  #at = 0;
+  /** The entries of the last bundle, and a view of them. */
+  #entries: Uint8Array | undefined;
+  #from: DataView;
+
+  constructor(capacity: number) {
+    this.#out = new Uint8Array(capacity);
+    this.#to = viewOf(this.#out);
+    this.#from = this.#to;
   }
-  return out.subarray(0, at);
+
+  writeBytes(bytes: Uint8Array): void {
+    this.#out.set(bytes, this.#at);
+    this.#at += bytes.length;
+  }
+
+  writeEntry(entries: Uint8Array, index: number, code: number): void {
+    if (entries !== this.#entries) this.#from = viewOf(entries);
+    this.#entries = entries;
+    const out = this.#out;
+    const entryStart = entryOutcomeLength * index;
+    const institution = this.#from.getUint32(entryStart, true);
+    const creditor = this.#from.getUint32(entryStart + outcomeOffset.credited, true);
+    out[this.#at] = (messagesField << 3) | WireType.LengthDelimited;
+    this.#at += 2;
+    const start = this.#at;
+    if (institution > 0) {
+      out[this.#at++] = institutionTag;
+      this.#writeVarint(institution);
+    }
+    this.#writeHash(messageIdHashTag, entryStart + outcomeOffset.messageIdHash);
+    this.#writeHash(messageTag, entryStart + outcomeOffset.name);
+    this.#at = writeCode(out, this.#at, code);
+    if (creditor !== multipleInstitutions) {
+      out[this.#at] = code === held ? askedTag : creditorsTag;
+      const length = this.#at + 1;
+      this.#at += 2;
+      this.#writeVarint(creditor);
+      out[length] = this.#at - length - 1;
+    }
+    out[start - 1] = this.#at - start;
+  }
+
+  finish(): Uint8Array {
+    return this.#out.subarray(0, this.#at);
+  }
+
+  #writeVarint(value: number): void {
+    let rest = value;
+    for (; rest > 0x7f; rest >>>= 7) this.#out[this.#at++] = (rest & 0x7f) | 0x80;
+    this.#out[this.#at++] = rest;
+  }
+
+  #writeHash(tag: number, start: number): void {
+    this.#out[this.#at] = tag;
+    this.#out[this.#at + 1] = 32;
+    copyWords(this.#from, start, this.#to, this.#at + 2, 8);
+    this.#at += 34;
+  }
 }

@@ -3,6 +3,7 @@
 import { setImmediate } from "node:timers/promises";
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
+import { memoizeWeakly } from "../../../lib/memoize.ts";
 import { isZero, toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { referenceOfNumber } from "../../../protocol/codec/follow-up.ts";
 import { isPacket } from "../../../protocol/codec/link-packet.ts";
@@ -53,10 +54,11 @@ import {
   archiverZoneOf,
   callerKey,
   grantsOf,
+  groupOf,
+  limitedRightsOf,
   mayActFor,
   mayOperate,
   type Subjects,
-  siteOf,
 } from "../access/authorization.ts";
 import { redactPayload } from "../access/payload-redaction.ts";
 import type { AuditPrivateAccess } from "../access/private-access-audit.ts";
@@ -270,7 +272,9 @@ export function routeReads(router: ConnectRouter, options: ReadOptions): void {
       const named = bics.length > 0 ? new Set(bics) : undefined;
       // Looked up for each block, because the chain may admit an institution or give it to another site.
       const wanted = () =>
-        only === undefined ? indexesOf(named ?? siteOf(caller)?.institutions, services().directory()) : new Set([only]);
+        only === undefined
+          ? indexesOf(named ?? limitedRightsOf(caller)?.institutions, services().directory())
+          : new Set([only]);
       const isAllowed = () =>
         isPrivileged ||
         (wanted()
@@ -282,8 +286,8 @@ export function routeReads(router: ConnectRouter, options: ReadOptions): void {
       const release = options.watchers.acquire(caller);
       try {
         const blocks = services().settlements(safeNumber("from_height", fromHeight), context.signal, only);
-        // Up to 50 gateways of the swarm share one certificate, and all read the newest block at once.
-        for await (const block of isPrivileged ? blocks : options.watchers.read(caller, blocks)) {
+        // Up to 50 gateways of the swarm or of a group share one certificate, and all read the newest block at once.
+        for await (const block of isPrivileged || groupOf(caller) ? blocks : options.watchers.read(caller, blocks)) {
           if (!isAllowed()) throw forbidden("watch these settlements");
           yield settledBlockMessage(block, wanted());
         }
@@ -729,9 +733,15 @@ async function collectPrivatePayloads(
   return { contents, signed };
 }
 
+const indexesByBic = memoizeWeakly(
+  (institutions: Subjects["institutions"]) => new Map(institutions.map(({ bic }, index) => [bic, index])),
+);
+
 /** Returns the indexes of those of the institutions that exist; undefined, which stands for all, without any names. */
-const indexesOf = (bics: ReadonlySet<string> | undefined, { institutions }: Subjects) =>
-  bics && new Set(institutions.keys().filter((index) => bics.has(institutions[index]!.bic)));
+function indexesOf(bics: ReadonlySet<string> | undefined, { institutions }: Subjects) {
+  const indexes = indexesByBic(institutions);
+  return bics && new Set([...bics].flatMap((bic) => indexes.get(bic) ?? []));
+}
 
 function outOfRange({ message, keptFrom }: BlockPrunedError): ConnectError {
   return new ConnectError(message, Code.OutOfRange, { "kept-from": String(keptFrom) });

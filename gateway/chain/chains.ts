@@ -101,10 +101,10 @@ export class Chains<Chain extends Followed> {
     return isMoving(bank) ? MOVING : this.named(homeOf(bank));
   }
 
-  /** Returns the other chains on which the bank has paid, the latest first, each once. */
+  /** Returns the other chains on which the bank has paid, the latest first, each once. Retired ones are left out. */
   formerHomesOf(institution: number): readonly (HomeChain<Chain> | Unavailable)[] {
     const bank = this.placeOf(institution);
-    const latest = (bank.formerHomes ?? []).toReversed();
+    const latest = (bank.formerHomes ?? []).filter(({ name }) => !this.isRetired(name)).toReversed();
     return latest
       .filter(({ name }, at) => name !== homeOf(bank) && latest.findIndex((one) => one.name === name) === at)
       .map(({ name, height }) => this.at(name, height));
@@ -123,7 +123,13 @@ export class Chains<Chain extends Followed> {
     // Each chain has a window of its own.
     const window = Math.max(...this.followed().map((chain) => chain.directory()?.duplicateWindow ?? 0));
     const recent = recentHomeOf(bank, window, time);
-    return recent && recent.name !== homeOf(bank) ? this.at(recent.name, recent.height) : undefined;
+    // A longer window makes a home recent again, but does not bring a retired one back.
+    if (!recent || recent.name === homeOf(bank) || this.isRetired(recent.name)) return undefined;
+    return this.at(recent.name, recent.height);
+  }
+
+  private isRetired(name: string): boolean {
+    return this.directory()?.retiredShards.has(name) === true;
   }
 
   private at(name: string, height: number): HomeChain<Chain> | Unavailable {

@@ -61,6 +61,8 @@ interface DirectoryAccount extends Readonly<Partial<Record<FlagName, boolean>>> 
   readonly name: string;
   /** Empty if it has none. */
   readonly iban: string;
+  /** At a hub: what the payments in retired shards have added to it, minor units. Absent: nothing. */
+  readonly carried?: bigint;
 }
 
 export interface Directory extends Participants, Trust {
@@ -92,6 +94,8 @@ export interface Directory extends Participants, Trust {
   readonly name: string;
   /** At a hub: the names of its shards. */
   readonly shards: readonly string[];
+  /** At a hub: its retired shards, each with the time until which banks paid there, ms since the Unix epoch. */
+  readonly retiredShards: ReadonlyMap<string, number>;
   readonly isLinked: boolean;
   /** True while a restored shard takes no payments, because it has not heard from its hub. */
   readonly awaitsHub: boolean;
@@ -240,8 +244,15 @@ export function readDirectory(response: GetDirectoryResponse, before?: Directory
   }
   const accounts = new Map<number, DirectoryAccount>();
   const byOwner = new Map<string, number>();
-  for (const { index, institution, currency, name, iban, ...settings } of response.accounts) {
-    accounts.set(index, { institution, currency, name, iban, ...mapFlags((flag) => settings[flag]) });
+  for (const { index, institution, currency, name, iban, carried, ...settings } of response.accounts) {
+    accounts.set(index, {
+      institution,
+      currency,
+      name,
+      iban,
+      ...(carried !== 0n && { carried }),
+      ...mapFlags((flag) => settings[flag]),
+    });
     for (const id of iban ? [name, iban] : [name]) {
       const key = `${institution}/${currency}/${id}`;
       if (!byOwner.has(key)) byOwner.set(key, index);
@@ -316,10 +327,11 @@ const readHome = ({ home, moves, formerHomes }: GetDirectoryResponse["institutio
   })),
 });
 
-const readLinks = ({ shard, shards, awaitsHub }: GetDirectoryResponse) => ({
+const readLinks = ({ shard, shards, retiredShards, awaitsHub }: GetDirectoryResponse) => ({
   name: shard || hubName,
   shards,
-  isLinked: hasLinks({ shard, shards }),
+  retiredShards: new Map(retiredShards.map(({ name, paidUntil }) => [name, Number(paidUntil)])),
+  isLinked: hasLinks({ shard, shards, retiredShards }),
   awaitsHub,
 });
 

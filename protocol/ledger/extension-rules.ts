@@ -1,6 +1,12 @@
 /** The points at which extensions take part in executing a block, in the order of execution, and in pooling requests. */
 
-import { applyLinkAction, checkFunderAtHub, checkLinkedSize, checkWithLinks } from "./links/governance.ts";
+import {
+  applyLinkAction,
+  checkFunderAtHub,
+  checkLinkedResult,
+  checkWithLinks,
+  rereadGovernors,
+} from "./links/governance.ts";
 import { followControls } from "./netting/controls.ts";
 import {
   applyNettingAction,
@@ -30,13 +36,14 @@ export const extensionRules = {
     const isExclusive = isLinkAction(action) ? state.netting : isExtensionAction(action) && state.links;
     return isExclusive ? exclusiveReason : checkWithLinks(state, action) || checkFunderAtHub(state, accounts, action);
   },
-  /** Returns why the state after a granted action is too large for the sections; "" if it is not. */
-  checkSize: checkLinkedSize,
+  /** Returns why the state after a granted action does not suit the sections; "" if it does. */
+  checkResult: checkLinkedResult,
   /** Executes an authorized action of an extension. */
   apply: (action: ExtensionAction, context: Parameters<typeof applyNettingAction>[1]) =>
     isLinkAction(action) ? applyLinkAction(context.state, action, context.time) : applyNettingAction(action, context),
   /** Returns the state with the effects that a granted action of any kind has on the sections. */
-  followAction: followControls,
+  followAction: (before: ChainState, after: ChainState, accounts: Accounts): ChainState =>
+    followControls(before, rereadGovernors(before, after), accounts),
   /** Makes the accounts' holds follow a change of the sections. `before`: undefined for a table without their holds. */
   followHolds(table: PendingTable, before: ChainState | undefined, after: ChainState): void {
     holdPrefunding(table, before?.netting, after.netting);

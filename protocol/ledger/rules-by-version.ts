@@ -38,8 +38,8 @@ const govern: Rules["govern"] = (state, accounts, action, before, crypto, block)
   );
   const fault = isUnchanged ? "" : checkSecondKeys(result.state, block.time);
   if (fault !== "") return refuse(fault);
-  const excess = extensionRules.checkSize(result.state, accounts, result.opened?.length ?? 0);
-  if (excess !== "") return refuse(excess);
+  const unsuited = extensionRules.checkResult(state, result.state, accounts, action, block.time);
+  if (unsuited !== "") return refuse(unsuited);
   const completed = completeSetChange(state, result.state, action, crypto.verifyEd25519, block);
   if (completed.kind === "refused") return completed;
   return { ...result, state: extensionRules.followAction(state, completed.state, accounts) };

@@ -80,18 +80,39 @@ function* paginate(kind: "institutions" | "accounts", rows: readonly object[]) {
   }
 }
 
-export function buildDirectory(state: ChainState, accounts: Accounts): Directory {
-  const { expiryWindow, duplicateWindow, governance } = state;
-  const governors = { threshold: governance.threshold, keys: governance.keys };
-  const rows = Array.from({ length: accounts.count }, (_, index) => accountRowOf(state, accounts, index));
-  const calendars = Object.entries(state.calendars)
+function termsPage({ expiryWindow, duplicateWindow, governance: { threshold, keys } }: ChainState) {
+  return { kind: "terms", expiryWindow, duplicateWindow, governors: { threshold, keys } };
+}
+
+const calendarPages = (calendars: ChainState["calendars"]) =>
+  Object.entries(calendars)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([currency, { rule, open }]) => ({ kind: "calendar", currency, plan: { rule, open } }));
+
+/**
+ * Returns why a shard could not read what an action has changed in the hub's directory; "" if it could. It asks the
+ * shards' own decoder. `opened`: the new accounts. Actions on an existing one have the fields of its row's schema.
+ */
+export function checkDirectory(before: ChainState, state: ChainState, opened: readonly AccountRow[]): string {
+  // The first link publishes everything.
+  const known = before.links ? before : undefined;
+  const banks = state.institutions.filter((bank, index) => bank !== known?.institutions[index]);
+  const unreadable = [
+    termsPage(state),
+    { kind: "institutions", first: 0, rows: banks },
+    { kind: "accounts", first: 0, rows: opened },
+    ...(state.calendars === known?.calendars ? [] : calendarPages(state.calendars)),
+  ].find((page) => !decodePage(encodeJson(page)));
+  return unreadable ? `no shard could read the page "${unreadable.kind}" of the directory` : "";
+}
+
+export function buildDirectory(state: ChainState, accounts: Accounts): Directory {
+  const rows = Array.from({ length: accounts.count }, (_, index) => accountRowOf(state, accounts, index));
   const encoded = [
-    { kind: "terms", expiryWindow, duplicateWindow, governors },
+    termsPage(state),
     ...paginate("institutions", state.institutions),
     ...paginate("accounts", rows),
-    ...calendars,
+    ...calendarPages(state.calendars),
   ].map(encodeJson);
   const pages = new Map(encoded.map((bytes) => [hashOf(bytes), bytes]));
   const index: PageIndex = [...pages].map(([hash, bytes]) => [hash, bytes.length]);

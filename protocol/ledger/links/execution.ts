@@ -7,15 +7,16 @@ import { refuse, type SignatureChecks } from "../proofs/validator-set-handover.t
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { isMoving, nameOf, recentHomeOf } from "../state/links/homes.ts";
-import { type Departures, encodeJson, type Link, type Outbox, withLink } from "../state/links/state.ts";
+import { type Departures, findLink, type Link, type Outbox, withLink } from "../state/links/state.ts";
 import { sweepIntervalMs } from "../state/links/timing.ts";
 import { decodeTotals, encodeTotals } from "../state/links/totals.ts";
 import type { PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
 import type { Sweep } from "../trees/chain-receipts.ts";
 import { adoptPage, type LinkedState, tightenCaps } from "./adoption.ts";
-import { accountRowOf, buildDirectory, type Directory, hashOf, ownerOf } from "./directory.ts";
+import { buildDirectory, type Directory } from "./directory.ts";
 import { judgePacket, type PacketVerdict, type Receiver, type TakenPacket } from "./judgement.ts";
+import { hear, Roster } from "./roster.ts";
 import { coverDebitCaps, credit, findDebtors, SweepBook, sweep, takeBack } from "./sweeps.ts";
 
 /** BLS checks, and packets taken or refused, that one block pays for together. Further packets are stale. */
@@ -48,7 +49,7 @@ export class LinkExecution {
   private readonly accounts: Accounts;
   private readonly table: PendingTable;
   private readonly checks: SignatureChecks;
-  private readonly ownersByCount = new Map<number, string>();
+  private readonly roster: Roster;
   private readonly directories = new Map<string, Directory>();
   private published: readonly unknown[] | undefined;
   private readonly taken = new Map<string, TakenPacket>();
@@ -56,6 +57,7 @@ export class LinkExecution {
 
   constructor(accounts: Accounts, table: PendingTable, checks: SignatureChecks) {
     this.accounts = accounts;
+    this.roster = new Roster(accounts);
     this.table = table;
     this.checks = checks;
   }
@@ -64,10 +66,10 @@ export class LinkExecution {
   judge(state: ChainState, message: PaymentMessage, time: number, block?: BlockSoFar): PacketVerdict {
     const { checks = this.checks, served = new Set() } = block ?? {};
     if (!isLinked(state)) return refuse("this chain has no links");
-    const owners = (count: number) => this.owners(state, count);
+    const { accounts, roster } = this;
     let left = maxChecksPerPacket;
     const bounded = metered(checks, () => left-- > 0);
-    const verdict = judgePacket({ state, accounts: this.accounts, owners, checks: bounded, served, time }, message);
+    const verdict = judgePacket({ state, accounts, roster, checks: bounded, served, time }, message);
     return left < 0 ? tooCostly : verdict;
   }
 
@@ -106,21 +108,21 @@ export class LinkExecution {
     return { state: sweeps.length > 0 ? withSweeps(state, book.issued, sweeps, this.accounts.count) : state, sweeps };
   }
 
-  private adopt(before: LinkedState, { directory }: TakenPacket, time: number): LinkedState {
+  private adopt(before: LinkedState, { directory, outbox }: TakenPacket, time: number): LinkedState {
     if (!directory) return before;
     const state = directory.pages.reduce((next, page) => adoptPage(next, this.accounts, page, time), before);
     followGovernance(this.table, before, state, time);
     const awaitsHub = directory.isWhole ? undefined : state.links.awaitsHub;
-    return { ...state, links: { ...state.links, pages: directory.held, awaitsHub } };
+    const shared = this.roster.sharedWith(state, outbox.size);
+    return { ...state, links: { ...state.links, pages: directory.held, awaitsHub, shared } };
   }
 
   private credit(state: LinkedState, { link, outbox, directory }: TakenPacket, book: SweepBook): LinkedState {
-    // The block's governance may have renewed the link, or named another chain.
-    const now = state.links.all.find(({ name }) => name === link.name)!;
-    const isSameChain = now.peer.chainId === link.peer.chainId;
-    if (!isSameChain) return state;
+    // The block's governance may have renewed the link, retired it, or named another chain.
+    const now = findLink(state.links, link.name);
+    if (!now || now.retired || now.peer.chainId !== link.peer.chainId) return state;
     const peer = now.peer.time > link.peer.time ? now.peer : link.peer;
-    const read = { ...now, peer, height: link.height, time: link.time, departures: outbox.departures };
+    const read = { ...hear(now, outbox), peer, height: link.height, time: link.time, departures: outbox.departures };
     // Without the whole directory, an index may name another account than the hub means.
     const credited = directory?.isWhole === false ? read : credit(book, this.accounts, read, outbox, !directory);
     const squared = directory?.isWhole ? takeBack(book, this.accounts, state, credited, outbox) : credited;
@@ -136,32 +138,24 @@ export class LinkExecution {
     this.directories.delete(directory.hash);
     this.directories.set(directory.hash, directory);
     if (this.directories.size > keptDirectories) this.directories.delete(this.directories.keys().next().value!);
-    const all = coverDebitCaps(state, this.accounts).map((link) => announce(link, { directory: directory.hash }));
+    const news = { directory: directory.hash, size: this.roster.size(state) };
+    const all = coverDebitCaps(state, this.accounts).map((link) => (link.retired ? link : announce(link, news)));
     return { ...state, links: { ...state.links, all } };
   }
 
   private sweep(state: LinkedState, header: Header, book: SweepBook): LinkedState {
     const departures = findDepartures(state, this.table, this.accounts, header);
-    const { count } = this.accounts;
-    const report = state.links.shard && { departures, accounts: { count, owners: this.owners(state, count) } };
+    const report = state.links.shard && { departures, ...this.roster.report(state) };
     const all = sweep(book, this.accounts, state).map((link) => (report ? announce(link, report) : link));
     const movedAt = advancesMove(state, departures, header) ? header.height : state.links.movedAt;
     return { ...state, links: { ...state.links, all, departures, movedAt, sweptAt: header.time, unswept: undefined } };
-  }
-
-  /** Accounts are only added, and never change their owner. */
-  private owners(state: ChainState, count: number): string {
-    const known = this.ownersByCount.get(count);
-    if (known) return known;
-    const owners = Array.from({ length: count }, (_, index) => ownerOf(accountRowOf(state, this.accounts, index)));
-    return this.ownersByCount.set(count, hashOf(encodeJson(owners))).get(count)!;
   }
 }
 
 /** Keeps the link's object, and so its hashes, if its outbox says this already. */
 function announce(link: Link, news: Partial<Outbox>): Link {
   const isKnown = Object.entries(news).every(
-    ([field, value]) => canonicalJson(link.outbox[field as keyof Outbox] ?? null) === canonicalJson(value),
+    ([field, value]) => canonicalJson(link.outbox[field as keyof Outbox] ?? null) === canonicalJson(value ?? null),
   );
   return isKnown ? link : { ...link, outbox: { ...link.outbox, ...news } };
 }

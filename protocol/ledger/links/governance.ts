@@ -4,7 +4,7 @@ import { type ActionResult, grant, refuse } from "../governance/action-result.ts
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState, InstitutionState } from "../state/chain-state.ts";
 import type { Action } from "../state/governance/action.ts";
-import type { SetHome, SetLink } from "../state/governance/link-actions.ts";
+import type { LinkAction, SetHome, SetLink } from "../state/governance/link-actions.ts";
 import { homeOf, isMoving, nameOf, recentHomeOf } from "../state/links/homes.ts";
 import { hubName } from "../state/links/peer.ts";
 import {
@@ -15,33 +15,46 @@ import {
   maxLinks,
   newLink,
   noLinks,
+  openLinks,
   withLink,
 } from "../state/links/state.ts";
 import { findInstitution } from "../state/lookup.ts";
+import { checkDirectory } from "./directory.ts";
+import { isUnused, retireLink } from "./retirement.ts";
+import { checkAdditions } from "./roster.ts";
 
 /** `time`: the block's, ms. */
-export const applyLinkAction = (state: ChainState, action: SetLink | SetHome, time: number): ActionResult =>
-  action.kind === "set-link" ? setLink(state, action, time) : setHome(state, action, time);
+export function applyLinkAction(state: ChainState, action: LinkAction, time: number): ActionResult {
+  if (action.kind === "retire-link") return retireLink(state, action, time);
+  return action.kind === "set-link" ? setLink(state, action, time) : setHome(state, action, time);
+}
 
 /** An anchor from the future would be trusted for longer than the trusting period, ms. */
 const maxAnchorLeadMs = 300_000;
 
-function setLink(state: ChainState, { name, peer, credit }: SetLink, time: number): ActionResult {
+function setLink(state: ChainState, { name, peer, credit, assumeNothingLost }: SetLink, time: number): ActionResult {
   const { links = noLinks } = state;
   if (links.shard && name !== links.shard) return refuse(`this shard has only the link ${links.shard}`);
   if (peer.chainId === state.chainId) return refuse("a chain cannot be linked to itself");
   if (peer.time > time + maxAnchorLeadMs) return refuse("the anchor is dated in the future");
-  const other = links.all.find((link) => link.name !== name && link.peer.chainId === peer.chainId);
+  const other = openLinks(links).find((link) => link.name !== name && link.peer.chainId === peer.chainId);
   if (other) return refuse(`that chain is linked as ${other.name}`);
-  const old = findLink(links, name) ?? newLink(name, peer);
-  // A restored chain uses heights again.
-  const { height, departures } = old.peer.chainId === peer.chainId ? old : newLink(name, peer);
+  const known = findLink(links, name);
+  const old = { ...(known ?? newLink(name, peer)), retired: undefined };
+  // The restore may have lost this link, or its reopening.
+  const mayHaveLost = !links.shard && state.restoredTime !== undefined && (!known || known.retired);
+  if (assumeNothingLost || mayHaveLost)
+    Object.assign(old, { unheard: assumeNothingLost ? undefined : true, lost: undefined });
+  // A restored chain uses heights again, and keys that were trusted by mistake may have signed any height.
+  const keepsKey = old.peer.members.some(({ blsKey }) => peer.members.some((member) => member.blsKey === blsKey));
+  const { height, departures } = old.peer.chainId === peer.chainId && keepsKey ? old : newLink(name, peer);
   const outbox = { ...old.outbox, to: peer.chainId };
   const next = withLink(links, { ...old, peer, height, departures, credit: { ...old.credit, ...credit }, outbox });
   return next.all.length > maxLinks ? refuse(`a hub has at most ${maxLinks} links`) : grant({ ...state, links: next });
 }
 
-const isHome = ({ links }: ChainState, name: string) => name === hubName || findLink(links, name) !== undefined;
+const isHome = ({ links }: ChainState, name: string) =>
+  name === hubName || openLinks(links).some((link) => link.name === name);
 
 function setHome(state: ChainState, { bics, home, moving }: SetHome, time: number): ActionResult {
   if (!isHome(state, home)) return refuse(`there is no link ${home}`);
@@ -99,6 +112,7 @@ const actionsOfHub: ReadonlySet<Action["kind"]> = new Set([
   "set-duplicate-window",
   "set-governance",
   "set-home",
+  "retire-link",
 ]);
 
 /** Returns whether a shard has to take one of those actions itself. */
@@ -140,9 +154,49 @@ export function checkFunderAtHub(state: ChainState, { count, columns }: Accounts
   return owner && homeOf(owner) !== hubName ? refusal(owner.bic) : "";
 }
 
-/** Returns why a linked chain cannot have this state; "" if it can. `opened`: accounts that are about to be added. */
-export function checkLinkedSize({ links, institutions }: ChainState, accounts: Accounts, opened: number): string {
-  if (!links) return "";
+/**
+ * Returns why a linked chain must not go from `state` to `next` by this action; "" if it may. The accounts that the
+ * action opens are not in `accounts` yet. `time`: the block's, ms.
+ */
+export function checkLinkedResult(
+  state: ChainState,
+  next: ChainState,
+  accounts: Accounts,
+  action: Action,
+  time: number,
+): string {
+  if (!next.links) return "";
+  const opened =
+    action.kind === "open-account" ? [action.account] : (action.kind === "admit-site" && action.accounts) || [];
+  const excess = checkLinkedSize(next, accounts, opened.length);
+  if (excess !== "" || next.links.shard) return excess;
+  return (
+    checkAdditions(state, next, accounts, opened) ||
+    checkDirectory(state, next, opened) ||
+    (action.kind === "set-governance" && !action.withSilentShards ? checkShardsHear(state, action.keys, time) : "")
+  );
+}
+
+/** A shard that has sent no packet for this long is out of reach, ms. A relayer carries one every 15 seconds. */
+const silenceMs = 3_600_000;
+
+/** Only a shard's own governors can renew or restore it, so their keys must outlive the news of their removal. */
+function checkShardsHear({ links, governance, institutions }: ChainState, keys: readonly string[], time: number) {
+  if (governance.keys.every((key) => keys.includes(key))) return "";
+  const silent = openLinks(links).find((link) => time - link.time > silenceMs && !isUnused(link, institutions));
+  return silent
+    ? `${silent.name} is out of reach, and would need the removed keys; only withSilentShards overrides this`
+    : "";
+}
+
+/** Returns the state in which a shard that has changed its own governors reads the hub's again, which then prevail. */
+export function rereadGovernors(before: ChainState, state: ChainState): ChainState {
+  const { links, governance } = state;
+  const isChanged = governance.keys !== before.governance.keys || governance.threshold !== before.governance.threshold;
+  return links?.shard && isChanged ? { ...state, links: { ...links, pages: undefined } } : state;
+}
+
+function checkLinkedSize({ institutions }: ChainState, accounts: Accounts, opened: number): string {
   if (institutions.length > maxLinkedInstitutions) return `a linked chain has at most ${maxLinkedInstitutions} banks`;
   if (accounts.count + opened > maxLinkedAccounts) return `a linked chain has at most ${maxLinkedAccounts} accounts`;
   const large = institutions.find(({ reachableParties = [] }) => reachableParties.length > maxLinkedParties);

@@ -8,6 +8,7 @@ import { findLink, type Link, type Outbox } from "../state/links/state.ts";
 import { checkPages, type LinkedState } from "./adoption.ts";
 import { decodeIndex, decodePage, hashOf, type Page, pagesDue } from "./directory.ts";
 import { type Packet, readPacket, verifyPacket } from "./packet.ts";
+import type { Roster } from "./roster.ts";
 
 export interface TakenPacket {
   readonly kind: "taken";
@@ -24,8 +25,7 @@ export type PacketVerdict = TakenPacket | Refused | { readonly kind: "stale"; re
 export interface Receiver {
   readonly state: LinkedState;
   readonly accounts: Accounts;
-  /** Returns the hash of whose the first so many accounts are. */
-  readonly owners: (count: number) => string;
+  readonly roster: Roster;
   readonly checks: SignatureChecks;
   /** Names the links that have taken a packet in this block. */
   readonly served: { has(name: string): boolean };
@@ -45,6 +45,7 @@ export function judgePacket(receiver: Receiver, message: PaymentMessage): Packet
     return refuse(`it is for chain ${outbox.to}; after a restore, set-link has to name this one`);
   const known = findLink(state.links, outbox.name);
   if (!known) return refuse(`there is no link ${outbox.name}`);
+  if (known.retired) return refuse(`the shard ${known.name} is retired`);
   if (header.chainId !== known.peer.chainId)
     return refuse(`it is from chain ${header.chainId}, which set-link has not named for ${known.name}`);
   if (header.rootHeight <= known.height) return stale(`the link has taken a packet of height ${known.height}`);
@@ -57,12 +58,10 @@ export function judgePacket(receiver: Receiver, message: PaymentMessage): Packet
 }
 
 /** Totals name accounts by index, which a restored hub may have lost or given to another bank. */
-function judgeAccounts({ accounts, owners }: Receiver, { outbox, pages }: Packet, taken: TakenPacket): PacketVerdict {
+function judgeAccounts({ state, roster }: Receiver, { outbox, pages }: Packet, taken: TakenPacket): PacketVerdict {
   if (pages.length > 0 || outbox.directory) return refuse("it is from a hub, and so is this chain");
-  const { count = 0, owners: theirs = owners(0) } = outbox.accounts ?? {};
-  if (count > accounts.count)
-    return refuse(`the shard has ${count} accounts and the hub ${accounts.count}: open the lost ones again, in order`);
-  return theirs === owners(count) ? taken : refuse("the shard's accounts belong to other banks than the hub's");
+  const conflict = roster.check(state, outbox);
+  return conflict ? refuse(conflict) : taken;
 }
 
 /** A relayer cannot leave pages out, or it could keep a suspension away while the link looked fresh. */

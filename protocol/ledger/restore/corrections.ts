@@ -50,8 +50,10 @@ export function parseCorrections(documents: RestorePoint["corrections"] = []): r
     const isCorrectable = correctable.includes(action.kind) || extensionRowOf(action)?.isCorrectable;
     const excluded = isCorrectable ? excludedFields.find((field) => field in action) : action.kind;
     if (excluded) return `correction ${i + 1}: a restore cannot carry ${excluded}`;
-    // The corrected set proves its keys by signing the genesis.
-    actions.push(action.kind === "set-governance" ? { ...action, withUnprovenKeys: true } : action);
+    // The corrected set proves its keys by signing the genesis, and no shard can have been heard yet.
+    actions.push(
+      action.kind === "set-governance" ? { ...action, withUnprovenKeys: true, withSilentShards: true } : action,
+    );
   }
   return actions;
 }

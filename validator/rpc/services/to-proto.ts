@@ -8,8 +8,10 @@ import { idOf, type PendingPayment } from "../../../protocol/codec/pending-payme
 import type { LeaderSchedule } from "../../../protocol/consensus/leader-election.ts";
 import type { Digest } from "../../../protocol/consensus/types.ts";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
+import { carriedFromRetired } from "../../../protocol/ledger/links/retirement.ts";
 import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
 import type { WaitState } from "../../../protocol/ledger/payments/pending/wait-state.ts";
+import { openLinks } from "../../../protocol/ledger/state/links/state.ts";
 import { resources } from "../../../protocol/ledger/state/shares/allocation.ts";
 import { type Notification, notificationKinds } from "../../../protocol/ledger/trees/notifications.ts";
 import { countRejected } from "../../../protocol/ledger/trees/receipt-tree.ts";
@@ -132,6 +134,7 @@ export function directoryMessage(
   showsPolicy = (_institution: number) => true,
 ): MessageInitShape<typeof GetDirectoryResponseSchema> {
   const { restored, links, leaders } = directory;
+  const carried = carriedFromRetired(links, directory.accounts.length);
   return {
     chainId: bytesOf(directory.chainId),
     policiesDigest: policiesDigestOf(directory),
@@ -152,7 +155,10 @@ export function directoryMessage(
         ...(delegate && { delegate: { ...delegate, limits: [...delegate.limits] } }),
       }),
     ),
-    accounts: directory.accounts.map(({ balance: _, debitCap: __, ...account }) => account),
+    accounts: directory.accounts.map(({ balance: _, debitCap: __, ...account }) => ({
+      ...account,
+      carried: carried[account.index] ?? 0n,
+    })),
     calendars: Object.entries(directory.calendars ?? {})
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([currency, { closed, ...plan }]) => ({
@@ -165,7 +171,10 @@ export function directoryMessage(
         })),
       })),
     shard: links?.shard ?? "",
-    shards: links?.shard ? [] : (links?.all.map(({ name }) => name) ?? []),
+    shards: links?.shard ? [] : openLinks(links).map(({ name }) => name),
+    retiredShards: (links?.all ?? []).flatMap(({ name, retired }) =>
+      retired ? { name, paidUntil: BigInt(retired.paidUntil) } : [],
+    ),
     awaitsHub: links?.awaitsHub === true,
     zones: [...directory.zones],
     nettingMembers: [...new Set(directory.banksWithWriter)],

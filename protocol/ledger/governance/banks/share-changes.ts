@@ -4,7 +4,7 @@ import type { ChainState } from "../../state/chain-state.ts";
 import type { ActionOf } from "../../state/governance/action.ts";
 import { findInstitution } from "../../state/lookup.ts";
 import { dayMs } from "../../state/remembered-ids/duplicate-window.ts";
-import { checkShares, type ShareTerms } from "../../state/shares/allocation.ts";
+import { checkShares, resources, type ShareTerms } from "../../state/shares/allocation.ts";
 import { type ActionResult, grant, refuse } from "../action-result.ts";
 
 export function changeShares(
@@ -18,7 +18,10 @@ export function changeShares(
   const { bic, share } = action;
   if (bic === undefined) return withTerms({ defaultShare: share });
   if (findInstitution(state, bic) < 0) return refuse(`${bic} is not on the chain`);
-  return withTerms({ byBic: { ...state.shares.byBic, [bic]: share } });
+  const next = { ...state, shares: { ...state.shares, byBic: { ...state.shares.byBic, [bic]: share } } };
+  // A hub that shortens the window can leave a shard's shares above its capacity, by more than any one of them.
+  const isLower = resources.every((each) => (share[each] ?? 0) <= (state.shares.byBic[bic]?.[each] ?? 0));
+  return isLower ? grant(next) : grantIfCarried(next);
 }
 
 function grantIfCarried(state: ChainState): ActionResult {

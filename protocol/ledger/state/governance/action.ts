@@ -213,6 +213,8 @@ export const actionSchema = z.discriminatedUnion("kind", [
     keys: z.array(hexKey).min(1).max(maxGovernanceKeys),
     /** Permits a set whose threshold needs new keys. If those cannot sign, nothing can undo the change. */
     withUnprovenKeys: z.boolean().optional(),
+    /** Permits removing keys while a shard is out of reach. That shard needs them until it has heard of the change. */
+    withSilentShards: z.boolean().optional(),
   }),
   /** Ends a proposal, also one that has not reached the chain. */
   z.strictObject({ kind: z.literal("cancel-proposal"), proposal }),

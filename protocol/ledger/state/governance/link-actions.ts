@@ -3,14 +3,21 @@ import { z } from "zod";
 import { accountSchema, institutionSchema } from "../genesis.ts";
 import { homeNameSchema, peerSchema, shardNameSchema } from "../links/peer.ts";
 
-/** Opens one end of a link, or renews it after expiry or a restore. Its totals stay. */
+/** Lets a restored hub go on without the shard's word on what it has lost. For a shard that will never answer. */
+const assumeNothingLost = z.literal(true).optional();
+
+/** Opens one end of a link, or renews it after expiry, a restore or its retirement. Its totals stay. */
 const setLink = z.strictObject({
   kind: z.literal("set-link"),
   name: shardNameSchema,
   peer: peerSchema,
   /** Minor units that the shard may take out beyond what it was given. At least its banks' debit caps. */
   credit: z.record(accountSchema.shape.currency, z.int().nonnegative()).optional(),
+  assumeNothingLost,
 });
+
+/** Ends the link to a shard that has no banks and no money any more. */
+const retireLink = z.strictObject({ kind: z.literal("retire-link"), name: shardNameSchema, assumeNothingLost });
 
 /** Moves banks in two steps: first with `moving`, which stops their payments, and then without. */
 const setHome = z.strictObject({
@@ -20,7 +27,9 @@ const setHome = z.strictObject({
   moving: z.literal(true).optional(),
 });
 
-export const linkActions = [setLink, setHome] as const;
+export const linkActions = [setLink, retireLink, setHome] as const;
+export type LinkAction = z.output<(typeof linkActions)[number]>;
+export type RetireLink = z.output<typeof retireLink>;
 export type SetLink = z.output<typeof setLink>;
 export type SetHome = z.output<typeof setHome>;
 
@@ -29,6 +38,7 @@ export const linkRows = {
     signer: "governance",
     summary: ({ name, peer }: SetLink) => `Trust chain ${peer.chainId.slice(0, 16)} on the link ${name}`,
   },
+  "retire-link": { signer: "governance", summary: ({ name }: RetireLink) => `Retire the shard ${name}` },
   "set-home": {
     signer: "governance",
     summary: ({ bics, home, moving }: SetHome) =>
@@ -36,5 +46,5 @@ export const linkRows = {
   },
 } as const;
 
-export const isLinkAction = (action: { readonly kind: string }): action is SetLink | SetHome =>
+export const isLinkAction = (action: { readonly kind: string }): action is LinkAction =>
   Object.hasOwn(linkRows, action.kind);

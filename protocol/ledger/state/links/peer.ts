@@ -36,6 +36,9 @@ export function peerOf({ config, time }: { readonly config: EpochConfig; readonl
   return { chainId, epoch, faultModel, members, time };
 }
 
-/** True for the directory of a shard, and for that of a hub with shards. */
-export const hasLinks = (directory: { readonly shard: string; readonly shards: readonly unknown[] }): boolean =>
-  directory.shard !== "" || directory.shards.length > 0;
+/** True for the directory of a shard, and for that of a hub with shards, even retired ones. */
+export const hasLinks = (directory: {
+  readonly shard: string;
+  readonly shards: readonly unknown[];
+  readonly retiredShards: readonly unknown[];
+}): boolean => directory.shard !== "" || directory.shards.length + directory.retiredShards.length > 0;

@@ -6,13 +6,15 @@ import { concat } from "../../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../../codec/flat-hash.ts";
 import { buildMerkleTree, hashChunks, type MerkleTree, mixedRoot, treeRoot } from "../../../codec/merkle.ts";
 import { canonicalJson } from "../../canonical-json.ts";
-import { type Peer, peerSchema, type Shard, shardNameSchema } from "./peer.ts";
+import { homeNameSchema, type Peer, peerSchema, type Shard, shardNameSchema } from "./peer.ts";
 
 /** Bounds of a linked chain. With them a packet fits a batch. */
 export const maxLinks = 256;
 export const maxLinkedInstitutions = 4_096;
 export const maxLinkedAccounts = 8_192;
 export const maxLinkedParties = 4_096;
+/** Lost banks, and lost accounts, that one packet names. One action adds no more. */
+export const maxLostRows = 256;
 
 const count = z.int().nonnegative();
 const index = z.string().regex(/^\d{1,7}$/);
@@ -32,6 +34,24 @@ export const governorsSchema = z.strictObject({
   keys: z.array(hashSchema),
 });
 
+/** How many banks and accounts a chain has. */
+const rosterSize = z.strictObject({ banks: count, accounts: count });
+export type RosterSize = z.output<typeof rosterSize>;
+/** The first so many banks or accounts, and the hash of their names. */
+const rosterPart = z.strictObject({ count, owners: hashSchema });
+
+/** What a shard of this `size` has and its restored hub lacks, from the indexes `first` on (`links/roster.ts`). */
+const lost = z.strictObject({
+  size: rosterSize,
+  first: rosterSize,
+  banks: z
+    .array(z.strictObject({ bic: z.string().regex(/^[A-Z0-9]{11}$/), home: homeNameSchema.optional() }))
+    .max(maxLostRows),
+  /** Each is a BIC, a currency and a name, with spaces between them. */
+  accounts: z.array(z.string().regex(/^[A-Z0-9]{11} [A-Z]{3} [A-Za-z0-9-]{0,34}$/)).max(maxLostRows),
+});
+export type Lost = z.output<typeof lost>;
+
 /** What the other end reads. It is state, not a log: the newest replaces all others. */
 export const outboxSchema = z.strictObject({
   name: shardNameSchema,
@@ -41,8 +61,12 @@ export const outboxSchema = z.strictObject({
   totals,
   /** From the hub: the hash of its directory's index. */
   directory: hashSchema.optional(),
-  /** From a shard: how many accounts it has, and the hash of whose they are. */
-  accounts: z.strictObject({ count, owners: hashSchema }).optional(),
+  /** From the hub. */
+  size: rosterSize.optional(),
+  /** From a shard: its banks and accounts, as far as it knows the hub to have them, and then the others. */
+  banks: rosterPart.optional(),
+  accounts: rosterPart.optional(),
+  lost: lost.optional(),
   departures: departures.optional(),
 });
 export type Outbox = z.output<typeof outboxSchema>;
@@ -63,6 +87,11 @@ const linkSchema = z.strictObject({
   withheld: z.literal(true).optional(),
   /** As of the newest packet. */
   departures: departures.optional(),
+  /** At a restored hub: present until the shard's first packet, and then `lost` for as long as its packets have that. */
+  unheard: z.literal(true).optional(),
+  lost: lost.optional(),
+  /** Present after `retire-link`. `paidUntil`: the hub's block time at which the last bank had left the shard, ms. */
+  retired: z.strictObject({ paidUntil: count }).optional(),
   outbox: outboxSchema,
 });
 export type Link = z.output<typeof linkSchema>;
@@ -83,6 +112,8 @@ export const linksSchema = z.strictObject({
   movedAt: count.optional(),
   /** At a shard: the hashes of the directory's pages that it has adopted. */
   pages: z.array(hashSchema).optional(),
+  /** At a shard whose restored hub lacks some of its banks or accounts: how many both have. */
+  shared: rosterSize.optional(),
   /** Debit caps, by account, that the hub has lowered below an overdraft. They tighten as it is paid off. */
   caps: z.record(index, count).optional(),
   /** The hub's new governors, who take over when the epoch closes. */
@@ -105,9 +136,17 @@ export const linksOfShard = ({ name, hub }: Shard): Links => ({
   all: [newLink(name, hub)],
 });
 
-/** A restored shard reads the whole directory again, because a correction may have changed its copy. */
+/**
+ * A restored shard reads the whole directory again, because a correction may have changed its copy. A restored hub has
+ * to hear from each shard what it has lost.
+ */
 export const restoredLinks = (links: Links): Links =>
-  links.shard ? { ...links, awaitsHub: true, pages: undefined, governors: undefined } : links;
+  links.shard
+    ? { ...links, awaitsHub: true, pages: undefined, governors: undefined }
+    : { ...links, all: links.all.map((link) => (link.retired ? link : { ...link, unheard: true, lost: undefined })) };
+
+/** Returns the links that are not retired. */
+export const openLinks = (links: Links | undefined): Link[] => links?.all.filter(({ retired }) => !retired) ?? [];
 
 export const findLink = (links: Links | undefined, name: string): Link | undefined =>
   links?.all.find((link) => link.name === name);

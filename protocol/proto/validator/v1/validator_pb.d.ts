@@ -2198,6 +2198,13 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
    * @generated from field: bytes policies_digest = 16;
    */
   policiesDigest: Uint8Array;
+
+  /**
+   * At a hub: the retired shards in which banks have paid. `shards` does not have them.
+   *
+   * @generated from field: repeated validator.v1.RetiredShard retired_shards = 40;
+   */
+  retiredShards: RetiredShard[];
 };
 
 /**
@@ -2205,6 +2212,29 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
  * Use `create(GetDirectoryResponseSchema)` to create a new message.
  */
 export declare const GetDirectoryResponseSchema: GenMessage<GetDirectoryResponse>;
+
+/**
+ * @generated from message validator.v1.RetiredShard
+ */
+export declare type RetiredShard = Message<"validator.v1.RetiredShard"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * The hub's block time at which the last bank had left it, ms since the Unix epoch.
+   *
+   * @generated from field: uint64 paid_until = 2;
+   */
+  paidUntil: bigint;
+};
+
+/**
+ * Describes the message validator.v1.RetiredShard.
+ * Use `create(RetiredShardSchema)` to create a new message.
+ */
+export declare const RetiredShardSchema: GenMessage<RetiredShard>;
 
 /**
  * With `members`, all that it takes to compute the leader of each view of the current epoch
@@ -2651,6 +2681,13 @@ export declare type Account = Message<"validator.v1.Account"> & {
    * @generated from field: bool funding = 8;
    */
   funding: boolean;
+
+  /**
+   * At a hub: what the payments in retired shards have added to it, minor units modulo 2^64.
+   *
+   * @generated from field: sint64 carried = 9;
+   */
+  carried: bigint;
 };
 
 /**

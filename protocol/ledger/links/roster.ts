@@ -1,0 +1,132 @@
+/**
+ * The roster is which bank and which account each index stands for. Totals and payments name them by index alone, so
+ * linked chains must agree on it. A restored hub has lost the end of it, and its shards tell it what that was.
+ */
+import type { Accounts } from "../state/accounts/accounts.ts";
+import type { ChainState, InstitutionState } from "../state/chain-state.ts";
+import { homeOf } from "../state/links/homes.ts";
+import {
+  encodeJson,
+  type Link,
+  type Lost,
+  maxLostRows,
+  type Outbox,
+  openLinks,
+  type RosterSize,
+} from "../state/links/state.ts";
+import type { LinkedState } from "./adoption.ts";
+import { type AccountRow, accountRowOf, hashOf, ownerOf } from "./directory.ts";
+
+type Report = Required<Pick<Outbox, "accounts" | "banks" | "lost">>;
+
+/** Hashes of the roster's beginnings. They are kept, because rows are only added and never change their meaning. */
+export class Roster {
+  private readonly accounts: Accounts;
+  private readonly hashes = new Map<string, string>();
+
+  constructor(accounts: Accounts) {
+    this.accounts = accounts;
+  }
+
+  size = ({ institutions }: ChainState): RosterSize => ({ banks: institutions.length, accounts: this.accounts.count });
+
+  /** Returns what a shard says of its roster: the hashes of the part that its hub has too, and the rows after that. */
+  report(state: LinkedState): Report {
+    const own = this.size(state);
+    const { banks, accounts } = state.links.shared ?? own;
+    const lostAccounts = Math.min(own.accounts - accounts, maxLostRows);
+    const lost = {
+      size: own,
+      first: { banks, accounts },
+      banks: state.institutions.slice(banks, banks + maxLostRows).map(lostBank),
+      accounts: Array.from({ length: lostAccounts }, (_, i) => this.nameAt(state, "accounts", accounts + i)),
+    };
+    return {
+      banks: { count: banks, owners: this.hash(state, "banks", banks) },
+      accounts: { count: accounts, owners: this.hash(state, "accounts", accounts) },
+      lost: state.links.shared && lost,
+    };
+  }
+
+  /** Returns why the hub cannot read the indexes in a shard's outbox; "" if it can. */
+  check(state: ChainState, outbox: Outbox): string {
+    for (const table of ["banks", "accounts"] as const) {
+      const { count = 0, owners = this.hash(state, table, 0) } = outbox[table] ?? {};
+      if (count > this.size(state)[table])
+        return `the shard has ${table} that the hub has lost, and has to take a packet of the hub first`;
+      if (owners !== this.hash(state, table, count)) return `the shard has other ${table} than the hub`;
+    }
+    return "";
+  }
+
+  /** Returns the part of a shard's roster that a hub of this size has too; undefined if that is all of it. */
+  sharedWith(state: ChainState, hub: RosterSize | undefined): RosterSize | undefined {
+    const own = this.size(state);
+    if (!hub || (hub.banks >= own.banks && hub.accounts >= own.accounts)) return undefined;
+    return { banks: Math.min(hub.banks, own.banks), accounts: Math.min(hub.accounts, own.accounts) };
+  }
+
+  private nameAt(state: ChainState, table: keyof RosterSize, index: number): string {
+    return table === "banks" ? state.institutions[index]!.bic : ownerOf(accountRowOf(state, this.accounts, index));
+  }
+
+  private hash(state: ChainState, table: keyof RosterSize, count: number): string {
+    return this.hashes.getOrInsertComputed(`${table} ${count}`, () =>
+      hashOf(encodeJson(Array.from({ length: count }, (_, index) => this.nameAt(state, table, index)))),
+    );
+  }
+}
+
+/** The hub has to add a bank in its first home, and repeat its moves. After a second move, that home may be forgotten. */
+const lostBank = (bank: InstitutionState): Lost["banks"][number] => ({
+  bic: bank.bic,
+  home: (bank.moves ?? 0) > 2 ? undefined : (bank.formerHomes?.[0]?.name ?? homeOf(bank)),
+});
+
+/** Returns the hub's link after a packet. Only after a restore is a shard believed, or it could keep new banks out. */
+export const hear = (link: Link, { lost }: Outbox): Link =>
+  link.unheard || link.lost ? { ...link, unheard: undefined, lost } : link;
+
+/**
+ * Returns why a hub may not add rows to its roster; "" if it may. `next`: its state with the new banks. `opened`: the
+ * new accounts, which `accounts` does not have yet.
+ */
+export function checkAdditions(
+  state: ChainState,
+  next: ChainState,
+  accounts: Accounts,
+  opened: readonly AccountRow[],
+): string {
+  const { length } = state.institutions;
+  if (state.links?.shard || (next.institutions.length === length && opened.length === 0)) return "";
+  for (const { name, unheard, lost } of openLinks(state.links)) {
+    if (unheard) return `the hub was restored, and ${name} has not said yet which banks and accounts it has lost`;
+    if (!lost) continue;
+    const faults = [
+      ...next.institutions.slice(length).map((bank, i) => checkBank(lost, length + i, bank)),
+      ...opened.map((account, i) => checkAccount(lost, accounts.count + i, account)),
+    ];
+    const fault = faults.find((each) => each !== "");
+    if (fault) return `${name} ${fault}`;
+  }
+  return "";
+}
+
+const notListed = "has more that the hub has lost, and names it in its next packet";
+
+function checkBank({ size, first, banks }: Lost, index: number, bank: InstitutionState): string {
+  if (index >= size.banks) return "";
+  const due = banks[index - first.banks];
+  if (!due) return notListed;
+  const { bic, home = homeOf(bank) } = due;
+  return bic === bank.bic && home === homeOf(bank)
+    ? ""
+    : `has a bank that the hub has lost: add ${bic} in ${home} first`;
+}
+
+function checkAccount({ size, first, accounts }: Lost, index: number, account: AccountRow): string {
+  if (index >= size.accounts) return "";
+  const due = accounts[index - first.accounts];
+  if (due === undefined) return notListed;
+  return due === ownerOf(account) ? "" : `has an account that the hub has lost: open ${due.trim()} first`;
+}

@@ -89,8 +89,12 @@ statements
   --rounds N        in which the day is archived (default 96; an archiver's default interval gives 1440)
   --peer COMMIT     as above
 
+groups
+  The CPU time of following a chain of 100 banks, for a gateway of one of ten groups and for one that serves all, and
+  that of a validator for ten such gateways. Four validators' RPC servers stream made-up blocks over TLS. 3 runs.
+
 All figures
-  --runs N          each on a new chain, except in documents, start, age, join, hub, shards and statements
+  --runs N          each on a new chain, except in documents, start, age, join, hub, shards, statements and groups
   --seconds S       measured time
   --warmup S        time before it
   --json FILE       writes everything that was measured
@@ -131,6 +135,7 @@ const settings: Readonly<Record<FigureName, Settings>> = {
   operator: { seconds: 60, warmup: 0, takes: ["swarms"] },
   hub: { seconds: 4, warmup: 8, takes: ["shards"] },
   shards: { seconds: 10, warmup: 15, takes: ["counts", "rate", "seats", "profile"] },
+  groups: { seconds: 3, warmup: 3, takes: [] },
   statements: { seconds: 0, warmup: 0, takes: ["payments", "banks", "rounds", "peer", "profile"] },
 };
 

@@ -7,6 +7,7 @@ import { measureBounds } from "./bounds/figure.ts";
 import { parseOptions, usage } from "./command-line.ts";
 import { measureCost } from "./cost/figure.ts";
 import { measureDocuments } from "./documents/figure.ts";
+import { measureGroups } from "./groups/figure.ts";
 import { isInMemory } from "./host-info.ts";
 import { measureHub } from "./hub/figure.ts";
 import { measureLedgers } from "./ledger/figure.ts";
@@ -36,6 +37,7 @@ const figures: Readonly<Record<FigureName, (context: Context) => Promise<void>>>
   hub: measureHub,
   shards: measureShards,
   statements: measureStatements,
+  groups: measureGroups,
 };
 
 const parsed = parseOptions(process.argv.slice(2));

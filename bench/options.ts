@@ -31,6 +31,7 @@ const figureName = z.enum([
   "hub",
   "shards",
   "statements",
+  "groups",
 ]);
 export type FigureName = z.infer<typeof figureName>;
 

@@ -20,6 +20,6 @@ export interface GatewayGroup {
 export function readGroup(subject: string, altNames = ""): GatewayGroup | undefined {
   const [, first, name, rest = ""] = /^([^,\\]+),OU=group-([a-z0-9-]+)(,.+)?$/.exec(subject) ?? [];
   if (name === undefined) return undefined;
-  const bics = altNames.split(", ").flatMap((each) => /^DNS:([a-z0-9]{11})\.bank\.invalid$/.exec(each)?.[1] ?? []);
+  const bics = altNames.split(", ").flatMap((each) => /^DNS:([a-z0-9]+)\.bank\.invalid$/.exec(each)?.[1] ?? []);
   return { name, gateways: `${first}${rest}`, bics: new Set(bics.map((bic) => bic.toUpperCase())) };
 }

@@ -87,6 +87,18 @@ test("a gateway that starts while the hub is down takes the payments of a shard"
   await it.start();
 });
 
+test("a suspension in the shard stops its bank at a gateway whose hub is down, until the shard lifts it", async () => {
+  const listed = async () => (await (await it.get("/institutions", payee)).json()) as { institutions: object[] };
+  it.swarm.scriptAll({ getDirectory: fail, submit: fail });
+  for (const suspended of [true, false]) {
+    await it.swarm.chain("p1").govern({ kind: suspended ? "suspend-institution" : "resume-institution", bic: payer });
+    await expect
+      .poll(async () => (await listed()).institutions)
+      .toContainEqual(expect.objectContaining({ bic: payer, suspended }));
+    expect(await send(suspended ? writeFile() : other())).toBe(suspended ? "422 AG10" : "200 ACSC");
+  }
+});
+
 describe("after a move", () => {
   test("the old home answers for its message ids and payments, also at another gateway", async () => {
     const file = writeFile({ payments: [{ transactionId: "TX-1" }] });

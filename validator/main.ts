@@ -386,6 +386,7 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
     const { age, gaps } = driver.services.seals!.status();
     options.metrics.set("seal_age_seconds", {}, age / 1_000);
     options.metrics.set("seal_gaps", {}, gaps);
+    options.metrics.set("ledger_awaits_hub", {}, Number(driver.services.status().awaitsHub === true));
   });
   return driver.services;
 }

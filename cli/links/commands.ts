@@ -40,9 +40,11 @@ export function addLinkCommands({ command, onCluster, inCluster }: CommandBuilde
         (await import("./move.ts")).moveBanks(cluster, hub, bics, options, output),
       ),
     );
-  onHub("status", "Show each link's state, ages and banks. Fails unless all are current and no bank is moving.").action(
-    (hub: string, options: ClusterCommandOptions) =>
-      inCluster(options, async (cluster, output) => (await import("./reports.ts")).showLinks(cluster, hub, output)),
+  onHub(
+    "status",
+    "Show each link's state, ages and banks. Fails unless all are current, and no bank is moving or stopped by a shard.",
+  ).action((hub: string, options: ClusterCommandOptions) =>
+    inCluster(options, async (cluster, output) => (await import("./reports.ts")).showLinks(cluster, hub, output)),
   );
   onHub(
     "audit",

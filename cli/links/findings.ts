@@ -98,6 +98,14 @@ export const linkProblems = (hub: ChainView, shard: ChainView, now: number): str
     return message ? `From ${sender.name} to ${receiver.name}: ${message}.` : [];
   });
 
+/** Returns a sentence for each bank that the shard's own governors have suspended. `bics`: only these. */
+export const ownSuspensions = ({ name, swarm, links, banks }: ChainView, bics?: readonly string[]): string[] =>
+  banks.flatMap(({ bic }, index) =>
+    links?.suspensions?.[index] && (bics?.includes(bic) ?? true)
+      ? `${bic} is suspended in ${name} itself. Once the hub has dealt with the cause, propose resume-institution to swarm ${swarm}.`
+      : [],
+  );
+
 /** Returns the accounts whose totals differ at the two ends. The sender must have been read after the receiver. */
 function flowsBetween(receiver: ChainView, sender: ChainView): Flow[] {
   const link = endAt(receiver, sender);
@@ -169,6 +177,7 @@ export function findObstacles(first: Family, later: Family, bics: readonly strin
       ({ name, reason }) => `What ${name} has credited is unknown. ${reason}`,
     ),
     ...later.shards.flatMap((shard) => linkProblems(later.hub, shard, now)),
+    ...later.shards.flatMap((shard) => ownSuspensions(shard, bics)),
     ...findFlows(first, later)
       .filter(({ state, bic }) => state === "owed" && bics.includes(bic))
       .filter(({ to, bic }) => to !== home || !expects(to, bic))

@@ -2,6 +2,7 @@
 import type { DirectionStatus } from "../../client/relay-status.ts";
 import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
+import { waitsForHub } from "../../protocol/ledger/state/links/timing.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
@@ -15,6 +16,7 @@ import {
   findFlows,
   findLostAccounts,
   linkProblems,
+  ownSuspensions,
 } from "./findings.ts";
 import type { LinkAuditResult, LinkStatusResult } from "./json-output-schemas.ts";
 import { ChainReader } from "./read-chains.ts";
@@ -39,6 +41,10 @@ export async function showLinks(cluster: ClusterAccess, name: string, output: Ou
   const banks = hub.banks.map((bank) => ({ bic: bank.bic, home: homeOf(bank), moving: isMoving(bank) }));
   const problems = [
     ...shards.flatMap((each) => linkProblems(hub, each, now)),
+    ...shards.flatMap(({ name, links }) =>
+      waitsForHub(links, now) ? `${name} takes no payments until it has the hub's present directory.` : [],
+    ),
+    ...shards.flatMap((each) => ownSuspensions(each)),
     ...unknown.map((each) => each.reason),
     ...banks.flatMap(({ bic, home, moving }) =>
       moving ? `${bic} cannot pay until its move ends. Continue with: swarm link move ${name} ${bic} --to ${home}` : [],

@@ -97,7 +97,7 @@ export interface Directory extends Participants, Trust {
   /** At a hub: its retired shards, each with the time until which banks paid there, ms since the Unix epoch. */
   readonly retiredShards: ReadonlyMap<string, number>;
   readonly isLinked: boolean;
-  /** True while a restored shard takes no payments, because it has not heard from its hub. */
+  /** True while a shard takes no payments, because it has not heard from its hub since its restore, or for too long. */
   readonly awaitsHub: boolean;
   /** The chain that this one continues, and the newest block that both have; undefined if it began empty. */
   readonly restored: { readonly chainDigest: Digest; readonly height: number } | undefined;

@@ -252,7 +252,7 @@ function addInstitutionRoutes(
       serve(reply, (exchange) => serveStatement(exchange, { ...params, ...query, document }, reply.raw)),
     );
   app.get("/institutions", { schema: schemas.listInstitutions }, (_, reply) =>
-    serve(reply, () => getInstitutionsResponse(gateway.chains.directory())),
+    serve(reply, () => getInstitutionsResponse(gateway.chains)),
   );
   for (const name of FEED_NAMES)
     app.get(`/institutions/:bic/${name}`, { schema: schemas.feeds[name] }, ({ query }, reply) =>

@@ -190,7 +190,8 @@ export function senderOf(
   const institution = directory?.institution(client.bic);
   if (directory === undefined) return unavailable("the chain's directory is not known yet");
   if (institution === undefined) return unavailable("the institution is not in the chain's directory yet");
-  if (directory.awaitsHub) return unavailable("the institution's shard was restored, and waits for its hub");
+  if (directory.awaitsHub)
+    return unavailable("the institution's shard waits for its hub: repeat the request later, unchanged");
   if (!isAway(directory, institution) || (file && asksForFunding(directory, institution, file.parsed)))
     return {
       options,

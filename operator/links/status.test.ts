@@ -25,7 +25,7 @@ function shard(name: string, direction: object): StoredObject {
 function statusAfter(...steps: readonly (readonly StoredObject[])[]) {
   const last = steps.reduce<ValidatorSwarmStatus>((before, all) => {
     const objects = { get: () => undefined, list: () => all, childrenOf: () => all, hasReached: () => true };
-    return withLinks(empty, { objects, swarm: swarmNamed("hub"), spec, before, now: 0 });
+    return withLinks(empty, { objects, swarm: swarmNamed("hub"), spec, reports: [], before, now: 0 });
   }, empty);
   return last.conditions.find(({ type }) => type === "Linked");
 }
@@ -41,4 +41,19 @@ test("a hub misses a deleted shard until another swarm has its link", () => {
 
 test("a hub forgets a shard that was never linked", () => {
   expect(statusAfter([shard("a", unopened)], [])).toBeUndefined();
+});
+
+test("a shard says that it takes no payments once most of its validators do, also without a hub", () => {
+  const objects = { get: () => undefined, list: () => [], childrenOf: () => [], hasReached: () => true };
+  const links = [{ name: "p1", hub: { swarm: "hub" } }];
+  const input = { objects, swarm: swarmNamed("p1"), spec: { ...spec, links }, before: undefined, now: 0 };
+  function conditionWith(waiting: number) {
+    const reports = [0, 1, 2, 3].map(
+      (i) => ({ role: "validator", ...(i < waiting && { awaitsHub: true as const }) }) as const,
+    );
+    return withLinks(empty, { ...input, reports }).conditions.at(-1);
+  }
+  expect(conditionWith(1)?.reason).toBe("HubMissing");
+  expect(conditionWith(3)).toMatchObject({ status: "False", reason: "AwaitsHub" });
+  expect(conditionWith(3)?.message).toMatch(/takes no payments.*hub does not exist/);
 });

@@ -13,11 +13,13 @@ import { componentOf } from "../objects/names.ts";
 import { findHub, shardsOf, statusOf } from "../observe/hub-and-shards.ts";
 import { createPodMonitor } from "../observe/pod-monitor.ts";
 import { conditionOf } from "../plan/checkpoints/status.ts";
+import type { Report } from "../plan/observed-state-types.ts";
 
 interface LinkInput {
   readonly objects: ObjectCache;
   readonly swarm: StoredObject;
   readonly spec: ValidatorSwarmSpec;
+  readonly reports: readonly Pick<Report, "role" | "awaitsHub">[];
   readonly before: ValidatorSwarmStatus | undefined;
   /** ms since the Unix epoch. */
   readonly now: number;
@@ -89,12 +91,21 @@ function reportHub({ objects, swarm, before }: LinkInput) {
   return { finding: findingOf(worstOf(shards.map(({ state }) => state)), problems), fields: { shards } };
 }
 
+/** The validators say this themselves, so it shows without a relayer too. Their word is not proven, so most must agree. */
+function withStoppedPayments(finding: Finding, { reports }: LinkInput): Finding {
+  const validators = reports.filter(({ role }) => role === "validator");
+  if (2 * validators.filter(({ awaitsHub }) => awaitsHub).length <= validators.length) return finding;
+  const cause = finding.status === "True" ? "" : ` ${finding.message}`;
+  const message = `The shard takes no payments until it has the hub's present directory.${cause}`;
+  return { status: "False", reason: "AwaitsHub", message };
+}
+
 /** Adds `link` or `shards`, and the condition Linked. A swarm without links gets nothing. */
 export function withLinks(status: ValidatorSwarmStatus, input: LinkInput): ValidatorSwarmStatus {
   const { spec, before, now } = input;
   const report = spec.links?.[0] ? reportShard(input, spec.links[0]) : reportHub(input);
   if (!report) return status;
-  const finding = { type: "Linked", ...report.finding } as const;
+  const finding = { type: "Linked", ...withStoppedPayments(report.finding, input) } as const;
   const condition = conditionOf(before?.conditions ?? [], finding, status.observedGeneration, now);
   return { ...status, ...report.fields, conditions: [...status.conditions, condition] };
 }

@@ -211,6 +211,8 @@ export interface Report {
   readonly duplicateWindowDays?: number;
   /** The capacity that it says the chain declares. */
   readonly paymentsPerDay?: number;
+  /** Present if it says that its shard takes no payments until it hears from its hub. */
+  readonly awaitsHub?: true;
   /** Id of the key that it says wraps the keys on its volume. */
   readonly wrappingKeyId?: string;
   /** Protocol versions that its software says it knows. */

@@ -77,7 +77,14 @@ export async function updateStatus(
   const platformKey = options.platform.auditorKey;
   const audited = withAuditWarning(sized, { spec: observed.swarm.spec, platformKey, before, now });
   const warned = withHistoryWarning(audited, { spec: observed.swarm.spec, before, now });
-  const linked = withLinks(warned, { objects: run.objects, swarm: object, spec: observed.swarm.spec, before, now });
+  const linked = withLinks(warned, {
+    objects: run.objects,
+    swarm: object,
+    spec: observed.swarm.spec,
+    reports: snapshot.reports,
+    before,
+    now,
+  });
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
   const saved = withCheckpoints(
     { ...linked, ...archive, ...summarizeDialErrors(snapshot.reports) },

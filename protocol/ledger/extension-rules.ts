@@ -7,6 +7,7 @@ import {
   checkWithLinks,
   rereadGovernors,
 } from "./links/governance.ts";
+import { changeOwnSuspension } from "./links/suspensions.ts";
 import { followControls } from "./netting/controls.ts";
 import {
   applyNettingAction,
@@ -41,6 +42,12 @@ export const extensionRules = {
   /** Executes an authorized action of an extension. */
   apply: (action: ExtensionAction, context: Parameters<typeof applyNettingAction>[1]) =>
     isLinkAction(action) ? applyLinkAction(context.state, action, context.time) : applyNettingAction(action, context),
+  /** Executes an action that has another meaning with these sections; undefined if it has its usual one. */
+  override(state: ChainState, action: Action) {
+    const { links } = state;
+    const isSuspension = action.kind === "suspend-institution" || action.kind === "resume-institution";
+    return links?.shard && isSuspension ? changeOwnSuspension({ ...state, links }, action) : undefined;
+  },
   /** Returns the state with the effects that a granted action of any kind has on the sections. */
   followAction: (before: ChainState, after: ChainState, accounts: Accounts): ChainState =>
     followControls(before, rereadGovernors(before, after), accounts),

@@ -31,7 +31,7 @@ const govern: Rules["govern"] = (state, accounts, action, before, crypto, block)
   if (excluded !== "") return refuse(excluded);
   const result = isExtensionAction(action)
     ? extensionRules.apply(action, { state, accounts, crypto, ...block })
-    : applyGovernanceAction(state, accounts, action, before, crypto, block);
+    : (extensionRules.override(state, action) ?? applyGovernanceAction(state, accounts, action, before, crypto, block));
   if (result.kind === "refused") return result;
   const isUnchanged = (["institutions", "governance", ...sectionNames] as const).every(
     (part) => result.state[part] === state[part],

@@ -499,6 +499,14 @@ or max by (swarm) (${of("storage_remembered_ids")} / ${of("capacity_remembered_i
     description: "Money between shards waits, and suspensions may not arrive. The condition Linked says why.",
   },
   {
+    alert: "ShardTakesNoPayments",
+    severity: "critical",
+    expr: `quantile by (swarm) (0.5, ${of("ledger_awaits_hub")}) == 1`,
+    forMinutes: 3,
+    summary: `Shard ${swarm} takes no payments until it hears from its hub`,
+    description: "Its banks are told to retry. The condition Linked says why no directory arrives.",
+  },
+  {
     alert: "ShardUnreachable",
     severity: "critical",
     // Gateways know the links from the ledger, so this also covers a shard that was deleted.

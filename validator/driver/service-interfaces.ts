@@ -319,6 +319,8 @@ export interface Directory {
   /** BICs of the banks whose gateways must check each payment with a writer. */
   readonly banksWithWriter?: readonly string[];
   readonly links?: Sections["links"];
+  /** True while a shard takes no payments, because it has not heard from its hub. */
+  readonly awaitsHub?: boolean;
   readonly calendars?: ChainState["calendars"];
   readonly zones: readonly string[];
   /** Milliseconds of block time. */
@@ -368,6 +370,8 @@ export interface ValidatorStatus {
   readonly duplicateWindow: number;
   /** The capacity that the chain declares. */
   readonly paymentsPerDay: number;
+  /** Whether a shard takes no payments, because it has not heard from its hub; absent on any other chain. */
+  readonly awaitsHub?: boolean;
   /** No executed block above this height has a governance transaction. */
   readonly governanceHeight: number;
   readonly executedHeight: number;

@@ -631,6 +631,19 @@ tests:
         eval_time: 4m
         exp_alerts: [{ exp_labels: { swarm: b/r, severity: critical }, exp_annotations: { summary: The link of shard b/r withholds money, description: "One chain has sent more than the other may credit. Banks cannot spend that part.", runbook_url: "/d/swarm-runbooks?viewPanel=52538&section=linkwithholdsmoney" } }]
 
+  - name: one shard waits for its hub, and of another only one validator that lags
+    interval: 1m
+    input_series:
+      - { series: 'ledger_awaits_hub{swarm="b/q",seat="ann"}', values: 1x10 }
+      - { series: 'ledger_awaits_hub{swarm="b/r",seat="ann"}', values: 1x10 }
+      - { series: 'ledger_awaits_hub{swarm="b/r",seat="bob"}', values: 0x10 }
+      - { series: 'ledger_awaits_hub{swarm="b/r",seat="cyd"}', values: 0x10 }
+    alert_rule_test:
+      - { alertname: ShardTakesNoPayments, eval_time: 2m }
+      - alertname: ShardTakesNoPayments
+        eval_time: 4m
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Shard b/q takes no payments until it hears from its hub, description: "Its banks are told to retry. The condition Linked says why no directory arrives.", runbook_url: "/d/swarm-runbooks?viewPanel=168123&section=shardtakesnopayments" } }]
+
   - name: one of two gateways cannot read one of two shards
     interval: 1m
     input_series:

@@ -49,6 +49,7 @@ export interface ClaimedStatus
   readonly protocolVersions: readonly number[];
   readonly duplicateWindowDays?: number;
   readonly paymentsPerDay?: number;
+  readonly awaitsHub?: true;
 }
 
 const roles: readonly Report["role"][] = [
@@ -108,6 +109,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     protocolVersions: status.protocolVersions.slice(0, maxVersions),
     ...(days > 0 && days <= duplicateWindowDays.max && { duplicateWindowDays: days }),
     ...(status.paymentsPerDay > 0 && { paymentsPerDay: status.paymentsPerDay }),
+    ...(status.awaitsHub && { awaitsHub: true }),
   };
 }
 

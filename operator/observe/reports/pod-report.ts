@@ -75,6 +75,7 @@ export function digestOf(report: Report | undefined): string {
     protocol,
     report.duplicateWindowDays,
     report.paymentsPerDay,
+    report.awaitsHub,
     archived,
     report.awaitsSeal,
     role === "learner" && report.replay?.isDone,

@@ -15,6 +15,8 @@ import { formerReferencesAfter } from "../state/institutions/second-reference.ts
 import { type Links, maxLinkedAccounts, maxLinkedInstitutions } from "../state/links/state.ts";
 import { findInstitution } from "../state/lookup.ts";
 import { accountRowOf, ownerOf, type Page } from "./directory.ts";
+import { takeMovedShares } from "./moved-shares.ts";
+import { keepOwnSuspensions } from "./suspensions.ts";
 
 export type LinkedState = ChainState & { readonly links: Links };
 type PageOf<Kind> = Extract<Page, { kind: Kind }>;
@@ -53,7 +55,7 @@ export function adoptPage(state: LinkedState, accounts: Accounts, page: Page, ti
       return { ...state, expiryWindow, duplicateWindow, links };
     }
     case "institutions":
-      return adoptInstitutions(state, accounts, page, time);
+      return takeMovedShares(state, keepOwnSuspensions(adoptInstitutions(state, accounts, page, time), page));
     case "accounts":
       return adoptAccounts(state, accounts, page);
     case "calendar": {

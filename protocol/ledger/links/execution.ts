@@ -16,6 +16,7 @@ import type { Sweep } from "../trees/chain-receipts.ts";
 import { adoptPage, type LinkedState, tightenCaps } from "./adoption.ts";
 import { buildDirectory, type Directory } from "./directory.ts";
 import { judgePacket, type PacketVerdict, type Receiver, type TakenPacket } from "./judgement.ts";
+import { departingShare, releaseShares } from "./moved-shares.ts";
 import { hear, Roster } from "./roster.ts";
 import { coverDebitCaps, credit, findDebtors, SweepBook, sweep, takeBack } from "./sweeps.ts";
 
@@ -108,13 +109,15 @@ export class LinkExecution {
     return { state: sweeps.length > 0 ? withSweeps(state, book.issued, sweeps, this.accounts.count) : state, sweeps };
   }
 
-  private adopt(before: LinkedState, { directory, outbox }: TakenPacket, time: number): LinkedState {
+  private adopt(before: LinkedState, { directory, link, outbox }: TakenPacket, time: number): LinkedState {
     if (!directory) return before;
     const state = directory.pages.reduce((next, page) => adoptPage(next, this.accounts, page, time), before);
     followGovernance(this.table, before, state, time);
     const awaitsHub = directory.isWhole ? undefined : state.links.awaitsHub;
     const shared = this.roster.sharedWith(state, outbox.size);
-    return { ...state, links: { ...state.links, pages: directory.held, awaitsHub, shared } };
+    // The hub's time counts, so a packet that was held back is as old as it was. A clock that runs ahead gains nothing.
+    const directoryAt = directory.isWhole ? Math.min(link.time, time) : state.links.directoryAt;
+    return { ...state, links: { ...state.links, pages: directory.held, awaitsHub, shared, directoryAt } };
   }
 
   private credit(state: LinkedState, { link, outbox, directory }: TakenPacket, book: SweepBook): LinkedState {
@@ -148,7 +151,8 @@ export class LinkExecution {
     const report = state.links.shard && { departures, ...this.roster.report(state) };
     const all = sweep(book, this.accounts, state).map((link) => (report ? announce(link, report) : link));
     const movedAt = advancesMove(state, departures, header) ? header.height : state.links.movedAt;
-    return { ...state, links: { ...state.links, all, departures, movedAt, sweptAt: header.time, unswept: undefined } };
+    const links = { ...state.links, all, departures, movedAt, sweptAt: header.time, unswept: undefined };
+    return { ...state, shares: releaseShares(state, departures), links };
   }
 }
 
@@ -174,11 +178,14 @@ function findDepartures(state: LinkedState, table: PendingTable, accounts: Accou
       departures[index] = known;
       continue;
     }
+    // The new home knows nothing of this shard's own suspension.
+    if (state.links.suspensions?.[index]) continue;
     if (table.sentBy(index, "holds") + table.sentBy(index, "waiting") > 0) continue;
     debtors ??= findDebtors(state.links, accounts);
-    if (!debtors.has(index)) departures[index] = { moves, height };
+    if (!debtors.has(index)) departures[index] = { moves, height, ...departingShare(state, bank.bic) };
   }
-  return departures;
+  // Shares are divided anew for each new object.
+  return canonicalJson(departures) === canonicalJson(state.links.departures) ? state.links.departures : departures;
 }
 
 /** Returns whether this block adds a departure or, at the hub, takes the first step of a move. */

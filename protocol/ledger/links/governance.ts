@@ -20,6 +20,7 @@ import {
 } from "../state/links/state.ts";
 import { findInstitution } from "../state/lookup.ts";
 import { checkDirectory } from "./directory.ts";
+import { takeMovedShares } from "./moved-shares.ts";
 import { isUnused, retireLink } from "./retirement.ts";
 import { checkAdditions } from "./roster.ts";
 
@@ -67,7 +68,7 @@ function setHome(state: ChainState, { bics, home, moving }: SetHome, time: numbe
     if (typeof moved === "string") return refuse(`${bic} ${moved}`);
     institutions[index] = { ...moved, moves: (bank.moves ?? 0) + 1 };
   }
-  return grant({ ...state, institutions });
+  return grant(takeMovedShares(state, { ...state, institutions }));
 }
 
 function beginMove(state: ChainState, bank: InstitutionState, home: string, time: number): InstitutionState | string {
@@ -86,7 +87,8 @@ function finishMove({ links }: ChainState, bank: InstitutionState, index: number
   if (!name || !isMoving(bank) || homeOf(bank) !== home) return `is not moving to ${home}`;
   const departure = (name === hubName ? links : findLink(links, name))?.departures?.[index];
   if (!departure || departure.moves !== bank.moves) return `may still pay in ${name}, which has not confirmed the move`;
-  return { ...bank, formerHomes: formerHomes.with(-1, { name, leftAt: time, height: departure.height }) };
+  const { height, share: movedShare } = departure;
+  return { ...bank, movedShare, formerHomes: formerHomes.with(-1, { name, leftAt: time, height }) };
 }
 
 /** What a shard copies from the hub, and the money that enters and leaves there. */
@@ -94,8 +96,6 @@ const actionsOfHub: ReadonlySet<Action["kind"]> = new Set([
   "add-institution",
   "set-lei",
   "set-second-reference",
-  "suspend-institution",
-  "resume-institution",
   "rotate-institution",
   "delegate-institution",
   "grant-access",
@@ -130,7 +130,7 @@ export function checkWithLinks(state: ChainState, action: Action): string {
   const added = action.kind === "admit-site" ? action.card.content.institutions : [];
   const bringsBanks = action.kind === "admit-site" && added.length + (action.accounts?.length ?? 0) > 0;
   if (state.links?.shard && (bringsBanks || actionsOfHub.has(action.kind)) && !isOwnException(state, action))
-    return "banks, money and governors are governed at the hub";
+    return "banks, money and governors are governed at the hub; to stop a bank here, propose suspend-institution";
   for (const { home } of action.kind === "add-institution" ? [action.institution] : added)
     if (home && !isHome(state, home)) return `there is no link ${home}`;
   if (action.kind !== "withdraw" && action.kind !== "relimit") return "";

@@ -19,6 +19,7 @@ import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { isMoving, nameOf, paysOn } from "../state/links/homes.ts";
 import { hubName } from "../state/links/peer.ts";
+import { waitsForHub } from "../state/links/timing.ts";
 import type { LiquidityTable } from "../state/liquidity.ts";
 import type { PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
@@ -101,7 +102,8 @@ export function validationInputs({ state, accounts, table, forgotten }: Books, t
   const { suspended, nextDay } = getInstitutionTables(state.institutions);
   const dates = openDates(time, state.duplicateWindow, forgotten.time);
   const days = openDaysAt(state.calendars, time);
-  const paysHere = (bank: number) => paysOn(state, state.institutions[bank]!);
+  const isOpen = !waitsForHub(state.links, time);
+  const paysHere = (bank: number) => isOpen && paysOn(state, state.institutions[bank]!);
   return { count: accounts.count, columns: accounts.columns, suspended, nextDay, time, days, dates, table, paysHere };
 }
 

@@ -53,6 +53,8 @@ export interface InstitutionState extends Home {
   readonly notBefore?: number | undefined;
   /** Absent if it has never been suspended, and no key of it revoked. */
   readonly stoppedAt?: Stops | undefined;
+  /** The share that governance had set in the home that it left last (`packShare`). Absent if there was none. */
+  readonly movedShare?: number[] | undefined;
 }
 
 /** What the chain remembers of a site's owner or operator (`requester-roles.ts`). */

@@ -97,7 +97,12 @@ export const receiptTable = [
   { code: 41, name: "share-full", reason: "", help: "The bank has used up its share of the ledger for now." },
   { code: 42, name: "refused", reason: "NARR", help: "The sender's gateway refused the payment." },
   { code: 43, name: "number-taken", reason: "", help: "Another follow-up of the same payment has used this number." },
-  { code: 44, name: "not-home", reason: "", help: "The bank pays in another shard, or is moving." },
+  {
+    code: 44,
+    name: "not-home",
+    reason: "",
+    help: "The bank pays in another shard or is moving, or its shard waits for the hub.",
+  },
   { code: 45, name: "bank-moved", reason: "AB04", help: "The payment still waited when its bank left the shard." },
   { code: 46, name: "packet-taken", reason: "", help: "The link has read the packet." },
   {

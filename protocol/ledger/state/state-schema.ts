@@ -34,7 +34,7 @@ import { maxMissedTurns } from "./membership/region-roles.ts";
 import { maxLearners, maxLearnersOfSeat, maxMembers } from "./membership/seat-limits.ts";
 import { maxSites, maxUsedCards } from "./membership/site.ts";
 import { protocolSchema } from "./protocol-version.ts";
-import { shareTermsSchema } from "./shares/allocation.ts";
+import { packedShareSchema, shareTermsSchema } from "./shares/allocation.ts";
 import { idCountsSchema } from "./shares/id-counts.ts";
 
 const count = z.int().nonnegative();
@@ -135,6 +135,7 @@ export const institutionStateSchema = z.strictObject({
   notBefore: count.optional(),
   stoppedAt: stopsSchema.optional(),
   ...homeSchema.shape,
+  movedShare: packedShareSchema.optional(),
 });
 
 const chainState = z.strictObject({

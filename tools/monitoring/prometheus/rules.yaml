@@ -483,6 +483,15 @@ groups:
           summary: The link of shard {{ $labels.swarm }} carries no packets
           description: Money between shards waits, and suspensions may not arrive. The condition Linked says why.
           runbook_url: /d/swarm-runbooks?viewPanel=652984&section=linkstale
+      - alert: ShardTakesNoPayments
+        expr: quantile by (swarm) (0.5, ledger_awaits_hub) == 1
+        for: 3m
+        labels:
+          severity: critical
+        annotations:
+          summary: Shard {{ $labels.swarm }} takes no payments until it hears from its hub
+          description: Its banks are told to retry. The condition Linked says why no directory arrives.
+          runbook_url: /d/swarm-runbooks?viewPanel=168123&section=shardtakesnopayments
       - alert: ShardUnreachable
         expr: min by (swarm, shard) (gateway_shard_usable) == 0
         for: 3m

@@ -10,6 +10,7 @@ import { mapAmounts, mapFlags, mapLimits } from "../../../protocol/ledger/state/
 import { businessDayAt, type Calendar } from "../../../protocol/ledger/state/business-days.ts";
 import { banksWithWriter } from "../../../protocol/ledger/state/extension-sections.ts";
 import { encodePolicy } from "../../../protocol/ledger/state/institutions/policy.ts";
+import { waitsForHub } from "../../../protocol/ledger/state/links/timing.ts";
 import { decodeTotals } from "../../../protocol/ledger/state/links/totals.ts";
 import type { AccountStates, BankShare, Directory, DirectoryInstitution, Horizon } from "../service-interfaces.ts";
 
@@ -115,7 +116,7 @@ export function createChainView(
     directory() {
       const { height } = ledger().executed;
       if (directory?.height !== height)
-        directory = { height, value: directoryOf(ledger(), getInstitutions(), restored) };
+        directory = { height, value: directoryOf(ledger(), getInstitutions(), restored, time()) };
       return directory.value;
     },
     accounts: (institution) => accountsOf(ledger(), institution, time()),
@@ -127,6 +128,7 @@ function directoryOf(
   ledger: SettlementLedger,
   institutions: readonly DirectoryInstitution[],
   restored: Directory["restored"],
+  time: number,
 ): Directory {
   const { state } = ledger;
   let accounts: Directory["accounts"] | undefined;
@@ -141,6 +143,7 @@ function directoryOf(
     },
     banksWithWriter: banksWithWriter(state),
     links: state.links,
+    awaitsHub: waitsForHub(state.links, time),
     calendars: state.calendars,
     zones: state.zones,
     expiryWindow: state.expiryWindow,

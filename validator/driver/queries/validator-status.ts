@@ -7,6 +7,7 @@ import { findDateProblem } from "../../../protocol/consensus/time-gap.ts";
 import type { Block, DateProblem, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { zeroDigest } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
+import { waitsForHub } from "../../../protocol/ledger/state/links/timing.ts";
 import { currentStandings } from "../../../protocol/ledger/state/membership/leader-reputation.ts";
 import type { Settlement } from "../execution/settled-block-tracker.ts";
 import type { PeerName } from "../io-interfaces.ts";
@@ -158,7 +159,7 @@ export function createStatus(options: StatusOptions): Status {
         settledHeight: settlement.height,
         historyFrom: settlement.historyFrom,
         archive: settlement.archive,
-        ...describeLedger(options.ledger()),
+        ...describeLedger(options.ledger(), options.state().finalized.time),
         executedHeight: height,
         stateRoot: root,
         role: isQuarantined() ? "quarantined" : self === undefined ? "learner" : "validator",
@@ -224,7 +225,8 @@ function describeDate(options: StatusOptions): string {
   return `its clock shows ${now}, and the newest block ${newest}: ${dateAdvice[problem]}`;
 }
 
-const describeLedger = ({ state, governanceHeight }: ReturnType<StatusOptions["ledger"]>) => ({
+const describeLedger = ({ state, governanceHeight }: ReturnType<StatusOptions["ledger"]>, time: number) => ({
+  ...(state.links?.shard && { awaitsHub: waitsForHub(state.links, time) }),
   duplicateWindow: state.duplicateWindow,
   paymentsPerDay: state.shares.paymentsPerDay,
   governanceHeight,

@@ -266,6 +266,13 @@ export const metricTable = {
     owner: "ledger",
     help: "Part of its share that a bank uses. Shown from 0.5 on, and for the bank with the largest part.",
   },
+  ledger_awaits_hub: {
+    type: "gauge",
+    labels: {},
+    unit: "",
+    owner: "ledger",
+    help: "1 while a shard takes no payments, because it has not heard from its hub since its restore, or for 72 hours.",
+  },
   ledger_pending_payments: {
     type: "gauge",
     labels: { reason: ["held", "queued", "scheduled", "under-review", "awaits-funder"] },

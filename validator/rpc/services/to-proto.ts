@@ -175,7 +175,7 @@ export function directoryMessage(
     retiredShards: (links?.all ?? []).flatMap(({ name, retired }) =>
       retired ? { name, paidUntil: BigInt(retired.paidUntil) } : [],
     ),
-    awaitsHub: links?.awaitsHub === true,
+    awaitsHub: directory.awaitsHub === true,
     zones: [...directory.zones],
     nettingMembers: [...new Set(directory.banksWithWriter)],
     expiryWindow: BigInt(directory.expiryWindow),
@@ -291,6 +291,7 @@ export function statusMessage(
     }),
     duplicateWindow: BigInt(status.duplicateWindow),
     paymentsPerDay: status.paymentsPerDay,
+    awaitsHub: status.awaitsHub === true,
     governanceHeight: BigInt(status.governanceHeight),
   };
 }

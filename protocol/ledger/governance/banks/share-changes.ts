@@ -2,6 +2,7 @@
 
 import type { ChainState } from "../../state/chain-state.ts";
 import type { ActionOf } from "../../state/governance/action.ts";
+import { isMoving } from "../../state/links/homes.ts";
 import { findInstitution } from "../../state/lookup.ts";
 import { dayMs } from "../../state/remembered-ids/duplicate-window.ts";
 import { checkShares, resources, type ShareTerms } from "../../state/shares/allocation.ts";
@@ -17,7 +18,10 @@ export function changeShares(
   if (action.kind === "set-capacity") return withTerms({ paymentsPerDay: action.paymentsPerDay });
   const { bic, share } = action;
   if (bic === undefined) return withTerms({ defaultShare: share });
-  if (findInstitution(state, bic) < 0) return refuse(`${bic} is not on the chain`);
+  const bank = state.institutions[findInstitution(state, bic)];
+  if (!bank) return refuse(`${bic} is not on the chain`);
+  // The share that it takes along may be on its way already.
+  if (isMoving(bank)) return refuse(`${bic} is moving: set its share in its new home afterwards`);
   const next = { ...state, shares: { ...state.shares, byBic: { ...state.shares.byBic, [bic]: share } } };
   // A hub that shortens the window can leave a shard's shares above its capacity, by more than any one of them.
   const isLower = resources.every((each) => (share[each] ?? 0) <= (state.shares.byBic[bic]?.[each] ?? 0));

@@ -16,7 +16,7 @@ export const homeSchema = z.strictObject({
 export type Home = z.output<typeof homeSchema>;
 
 interface Chain {
-  readonly links?: { readonly shard?: string | undefined; readonly awaitsHub?: true | undefined } | undefined;
+  readonly links?: { readonly shard?: string | undefined } | undefined;
 }
 
 /** A chain without links is its own hub. */
@@ -27,8 +27,7 @@ export const homeOf = ({ home }: Home): string => home ?? hubName;
 
 export const isMoving = ({ moves = 0 }: Home): boolean => moves % 2 === 1;
 
-export const paysOn = (chain: Chain, bank: Home): boolean =>
-  homeOf(bank) === nameOf(chain) && !isMoving(bank) && !chain.links?.awaitsHub;
+export const paysOn = (chain: Chain, bank: Home): boolean => homeOf(bank) === nameOf(chain) && !isMoving(bank);
 
 /**
  * Returns the former home that may still know a copy of the bank's next payment or message. Gateways ask it before they

@@ -6,6 +6,7 @@ import { concat } from "../../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../../codec/flat-hash.ts";
 import { buildMerkleTree, hashChunks, type MerkleTree, mixedRoot, treeRoot } from "../../../codec/merkle.ts";
 import { canonicalJson } from "../../canonical-json.ts";
+import { packedShareSchema } from "../shares/allocation.ts";
 import { homeNameSchema, type Peer, peerSchema, type Shard, shardNameSchema } from "./peer.ts";
 
 /** Bounds of a linked chain. With them a packet fits a batch. */
@@ -23,9 +24,9 @@ export const hashSchema = z.string().regex(/^[0-9a-f]{64}$/);
 const totals = z.string().max(4 * Math.ceil((8 * maxLinkedAccounts) / 3));
 const currency = z.string().regex(/^[A-Z]{3}$/);
 
-/** Banks that have left this chain and have nothing pending here, by index: their `moves` then, and the first such height. */
+/** Banks that have left this chain and have nothing pending here, by index: their `moves` then, the first such height, and their own share. */
 const departures = z
-  .record(index, z.strictObject({ moves: count, height: count }))
+  .record(index, z.strictObject({ moves: count, height: count, share: packedShareSchema.optional() }))
   .refine((banks) => Object.keys(banks).length <= maxLinkedInstitutions);
 export type Departures = z.output<typeof departures>;
 
@@ -118,6 +119,10 @@ export const linksSchema = z.strictObject({
   caps: z.record(index, count).optional(),
   /** The hub's new governors, who take over when the epoch closes. */
   governors: governorsSchema.optional(),
+  /** At a shard: the hub's block time, in ms, of the newest packet after which the directory was whole. */
+  directoryAt: count.optional(),
+  /** At a shard: the banks that its own governors have suspended, by index, and whether the hub has too. */
+  suspensions: z.record(index, z.strictObject({ byHub: z.boolean() })).optional(),
   /** Present after a restore, until the hub has said which banks still pay here. */
   awaitsHub: z.literal(true).optional(),
 });

@@ -1,4 +1,4 @@
-/** How often links sweep and relay. All in ms. */
+/** How often links sweep and relay, and how long a shard pays without its hub. All in ms. */
 import type { Links } from "./state.ts";
 
 /**
@@ -12,6 +12,13 @@ export const relayIntervalMs = (links: number): number => Math.max(1_000, 12 * l
 
 /** Pause between a relayer's rounds. A change of an outbox waits half of it on average. */
 export const relayRoundMs = 500;
+
+/** It outlasts a weekend without the hub, and is well within the trusting period, so that the link resumes by itself. */
+export const maxDirectoryAgeMs = 72 * 3_600_000;
+
+/** Returns whether a shard takes no payments at this block time, because its directory is too old or from a checkpoint. */
+export const waitsForHub = (links: Links | undefined, time: number): boolean =>
+  links?.shard !== undefined && (links.awaitsHub === true || time > (links.directoryAt ?? 0) + maxDirectoryAgeMs);
 
 /** Returns the block time from which links need a block. `time`: the newest block's. */
 export function nextSweep(links: Links | undefined, time: number): number {

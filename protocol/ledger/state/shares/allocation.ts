@@ -1,5 +1,6 @@
 /** Divides what the ledger can hold among the banks (docs/operations/sizing.md#shares). */
 import { z } from "zod";
+import { type Home, homeOf, isMoving, nameOf } from "../links/homes.ts";
 import { defaultPaymentsPerDay, maxPaymentsPerDay, paymentIdsInWindow } from "../remembered-ids/capacity.ts";
 import { dayMs } from "../remembered-ids/duplicate-window.ts";
 
@@ -31,6 +32,21 @@ export const shareSchema = z.strictObject({
   gridlock: z.int().min(gridlockShare.min).max(gridlockShare.max).optional(),
 });
 
+type OwnShare = z.output<typeof shareSchema>;
+
+const packedFields = [...resources, "gridlock"] as const;
+
+/** A share's limits in a row, with 0 for an absent one. In this form all banks' shares fit one packet of a link. */
+export const packedShareSchema = z
+  .array(z.int().nonnegative())
+  .length(packedFields.length)
+  .refine((packed) => shareSchema.safeParse(unpackShare(packed)).success);
+
+export const packShare = (share: OwnShare): number[] => packedFields.map((field) => share[field] ?? 0);
+
+export const unpackShare = (packed: readonly number[]): OwnShare =>
+  Object.fromEntries(packedFields.flatMap((field, i) => (packed[i] ? [[field, packed[i]]] : [])));
+
 export const shareTermsSchema = z.strictObject({
   /** The declared capacity. */
   paymentsPerDay: z.int().min(1).max(maxPaymentsPerDay),
@@ -50,7 +66,10 @@ export const initialShareTerms = (paymentsPerDay = defaultPaymentsPerDay, defaul
 interface Basis {
   readonly shares: ShareTerms;
   readonly duplicateWindow: number;
-  readonly institutions: readonly { readonly bic: string }[];
+  readonly institutions: readonly (Home & { readonly bic: string })[];
+  readonly links?:
+    | { readonly shard?: string | undefined; readonly departures: Readonly<Record<number, object>> }
+    | undefined;
 }
 
 /** Slots in each lane that belong to no bank, so that a file larger than its bank's share can usually wait too. */
@@ -78,46 +97,86 @@ export interface Share extends Amounts {
   readonly borrows: { readonly holds: boolean; readonly waiting: boolean };
 }
 
-function divide({ shares, duplicateWindow, institutions }: Basis, resource: Resource) {
+/** A bank that has left counts for as long as its departure is listed, because this chain keeps its ids that long. */
+function isResident(basis: Basis, index: number): boolean {
+  const bank = basis.institutions[index]!;
+  const name = nameOf(basis);
+  if (!basis.links || homeOf(bank) === name || basis.links.departures[index]) return true;
+  return isMoving(bank) && bank.formerHomes?.at(-1)?.name === name;
+}
+
+/** A bank that pays elsewhere only decides on holds and asks for funding here, so it gets this fraction of an equal part. */
+const visitorsPerPart = 10;
+
+function sumUp({ shares, duplicateWindow }: Basis, resource: Resource) {
   const capacity = sharedCapacity(shares.paymentsPerDay, duplicateWindow / dayMs)[resource];
-  const limits = Object.values(shares.byBic).flatMap((share) => share[resource] ?? []);
-  const assigned = limits.reduce((sum, limit) => sum + limit, 0);
+  const assigned = Object.values(shares.byBic).reduce((sum, share) => sum + (share[resource] ?? 0), 0);
   // A tenth stays for other and later banks.
-  const assignable = Math.floor((9 * capacity) / 10);
-  // A hub can shorten a shard's window, and with it the capacity, without `checkShares`.
+  return { capacity, assigned, assignable: Math.floor((9 * capacity) / 10) };
+}
+
+/** Returns each bank's amount, by index. Together they never exceed the capacity. */
+function divide(basis: Basis, resource: Resource): number[] {
+  const { shares, institutions } = basis;
+  const { capacity, assigned, assignable } = sumUp(basis, resource);
+  const limits = institutions.map(({ bic }) => shares.byBic[bic]?.[resource]);
+  const others = limits.flatMap((limit, index) => (limit === undefined ? index : []));
+  const residents = others.filter((index) => isResident(basis, index)).length;
   const rest = capacity - Math.min(assigned, assignable);
-  const equalPart = Math.floor(rest / Math.max(1, institutions.length - limits.length));
-  return { assignable, assigned, byDefault: Math.min(equalPart, shares.defaultShare[resource] ?? equalPart) };
+  const ofVisitor = Math.ceil(Math.floor(rest / Math.max(1, others.length)) / visitorsPerPart);
+  const ofResident = Math.floor((rest - ofVisitor * (others.length - residents)) / Math.max(1, residents));
+  const most = shares.defaultShare[resource] ?? capacity;
+  return limits.map((limit, index) => {
+    if (limit === undefined) return Math.min(most, isResident(basis, index) ? ofResident : ofVisitor);
+    // A hub can shorten a shard's window, and with it the capacity, without `checkShares`.
+    return assigned > assignable ? Number((BigInt(limit) * BigInt(assignable)) / BigInt(assigned)) : limit;
+  });
+}
+
+/**
+ * Returns a share that a bank brings from another chain, cut to what other banks' own shares leave here. Where they
+ * leave less than the default could ever be, it has the default.
+ */
+export function fitShare(basis: Basis, bic: string, wanted: OwnShare): OwnShare {
+  const without = { ...basis, shares: { ...basis.shares, byBic: { ...basis.shares.byBic, [bic]: {} } } };
+  const fitted = { ...wanted };
+  for (const resource of resources) {
+    const { capacity, assigned, assignable } = sumUp(without, resource);
+    const free = Math.max(0, assignable - assigned);
+    if ((wanted[resource] ?? 0) <= free) continue;
+    if (free > (capacity - assignable) / basis.institutions.length) fitted[resource] = free;
+    else delete fitted[resource];
+  }
+  return fitted;
 }
 
 /** Returns why the capacity cannot carry the banks' own limits; "" if it can. */
 export function checkShares(basis: Basis): string {
   for (const resource of resources) {
-    const { assignable, assigned } = divide(basis, resource);
+    const { assignable, assigned } = sumUp(basis, resource);
     if (assigned > assignable)
       return `the banks' own shares would add up to ${assigned} ${resourceNames[resource]}, and the capacity allows ${assignable}`;
   }
   return "";
 }
 
-const cache = new WeakMap<ShareTerms, Omit<Basis, "shares"> & { readonly all: readonly Share[] }>();
+const cache = new WeakMap<ShareTerms, { readonly parts: readonly unknown[]; readonly all: readonly Share[] }>();
 
-/** Returns the shares by the institutions' index. They are computed again only after governance changed their basis. */
+/** Returns the shares by the institutions' index. They are computed again only after their basis has changed. */
 export function sharesOf(basis: Basis): readonly Share[] {
-  const { shares, duplicateWindow, institutions } = basis;
+  const { shares, duplicateWindow, institutions, links } = basis;
+  const parts = [institutions, duplicateWindow, links?.departures];
   const known = cache.get(shares);
-  if (known?.institutions === institutions && known.duplicateWindow === duplicateWindow) return known.all;
-  const defaults = resources.map((resource) => [resource, divide(basis, resource).byDefault] as const);
-  const all = institutions.map(({ bic }): Share => {
-    const own = shares.byBic[bic] ?? {};
-    const governed = { ...shares.defaultShare, ...own };
-    const amounts = defaults.map(([resource, byDefault]) => [resource, own[resource] ?? byDefault]);
+  if (known?.parts.every((part, i) => part === parts[i])) return known.all;
+  const divided = resources.map((resource) => [resource, divide(basis, resource)] as const);
+  const all = institutions.map(({ bic }, index): Share => {
+    const governed = { ...shares.defaultShare, ...shares.byBic[bic] };
     return {
-      ...(Object.fromEntries(amounts) as Amounts),
+      ...(Object.fromEntries(divided.map(([resource, amounts]) => [resource, amounts[index]])) as Amounts),
       gridlock: governed.gridlock ?? gridlockShare.default,
       borrows: { holds: governed.holds === undefined, waiting: governed.waiting === undefined },
     };
   });
-  cache.set(shares, { duplicateWindow, institutions, all });
+  cache.set(shares, { parts, all });
   return all;
 }

@@ -2181,7 +2181,7 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
   shards: string[];
 
   /**
-   * True while a restored shard takes no payments, because it has not heard from its hub.
+   * True while a shard takes no payments, because it has not heard from its hub since its restore, or for too long.
    *
    * @generated from field: bool awaits_hub = 14;
    */
@@ -4182,6 +4182,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: validator.v1.ReferenceResult reference = 52;
    */
   reference?: ReferenceResult | undefined;
+
+  /**
+   * As in `GetDirectoryResponse`.
+   *
+   * @generated from field: bool awaits_hub = 57;
+   */
+  awaitsHub: boolean;
 };
 
 /**

@@ -8,7 +8,7 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "links: a restored shard pays at once",
     breaks: "a bank pays only in its home",
-    edits: [{ file: "protocol/ledger/state/links/homes.ts", search: " && !chain.links?.awaitsHub", replace: "" }],
+    edits: [{ file: "protocol/ledger/state/links/timing.ts", search: "links.awaitsHub === true || ", replace: "" }],
     test: { file, title: "pays nothing until it has heard from the hub" },
   },
   {

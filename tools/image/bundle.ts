@@ -42,6 +42,18 @@ export const koffi: Plugin = {
   },
 };
 
+/**
+ * Two modules of the Kafka client make a `require` of their own, which esbuild does not follow, so the image would lack
+ * what they load (findings/platformatic-kafka-bundled.sh). Without those lines they use the bundle's.
+ */
+const kafka: Plugin = {
+  name: "kafka",
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /@platformatic\/kafka\/dist\/(ajv|protocol\/murmur2)\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8").replace(/^ *(let require;|.*= createRequire\(.*)$/gm, ""),
+    })),
+};
+
 /** Leaves out the parts of `@kubernetes/client-node` that no program calls: see `operator/kube/client-library.ts`. */
 export const withoutGeneratedClients: Plugin = {
   name: "without generated clients",
@@ -102,7 +114,7 @@ export async function bundlePrograms(
     sourcemap: sourceMapsFor !== undefined,
     sourcesContent: false,
     logLevel: "silent",
-    plugins: [koffi, withoutGeneratedClients, separateVerifier, rapidoc, ...plugins],
+    plugins: [koffi, kafka, withoutGeneratedClients, separateVerifier, rapidoc, ...plugins],
     define,
     // The default entry of the Kafka client's helpers reads its WebAssembly from a file of the package.
     alias: { "@platformatic/wasm-utils": "@platformatic/wasm-utils/bundled" },

@@ -1,5 +1,6 @@
 /** What each program brings into its image: a scanner reports all of it for every pod that runs the image. */
 import { mkdtempDisposableSync, writeFileSync } from "node:fs";
+import { isBuiltin } from "node:module";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { beforeAll, expect, test } from "vitest";
@@ -33,6 +34,16 @@ test.each(["@platformatic/kafka", "pg", "@hyperledger/fabric-gateway", "fabric-s
     expect(packagesIn(mainImage.programs)).not.toContain(name);
   },
 );
+
+test("no program loads a package that its bundle lacks, except those that it can do without", () => {
+  const scripts = [...bundles.values()].flatMap(({ files }) => files.filter(({ name }) => name.endsWith(".mjs")));
+  // esbuild numbers the `require` that a module has made for itself, and leaves its calls as they are.
+  const calls = scripts.flatMap(({ contents }) => [
+    ...String(Buffer.from(contents)).matchAll(/\brequire\d+\("([^"]+)"\)/g),
+  ]);
+  const lacking = calls.map(([, name]) => name!).filter((name) => !isBuiltin(name));
+  expect([...new Set(lacking)].sort()).toEqual(["@node-rs/crc32"]);
+});
 
 test("a validator has no client of a cloud, a database or Kubernetes", () => {
   expect(packagesIn(["validator"]).filter((name) => /^@(aws|smithy|kubernetes|electric-sql)/.test(name))).toEqual([]);

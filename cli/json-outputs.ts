@@ -134,6 +134,7 @@ export const outputSchemas = {
   "governance relay": governResultSchema,
   "link add": linkChangeSchema,
   "link renew": linkChangeSchema,
+  "link retire": linkChangeSchema,
   "link move": linkChangeSchema,
   "link status": linkStatusSchema,
   "link audit": linkAuditSchema,

@@ -6,6 +6,7 @@ import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import type { JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { peerOf, shardNameSchema } from "../../protocol/ledger/state/links/peer.ts";
+import { findLink } from "../../protocol/ledger/state/links/state.ts";
 import { failed } from "../cluster/api-error-messages.ts";
 import { listObjects } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
@@ -16,12 +17,16 @@ import type { Output } from "../output/output.ts";
 import { applyManifests } from "../swarms/apply.ts";
 import { sendOrder, swarmReader } from "../swarms/lifecycle.ts";
 import { type ReadManifests, readManifests } from "../swarms/read-manifest-files.ts";
-import { bothWays, type ChainView, checkLineage, linkProblems, renewalOf } from "./findings.ts";
+import { bothWays, type ChainView, checkLineage, isUnusedAt, linkProblems, renewalOf } from "./findings.ts";
 import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
 
 export interface AddOptions extends ApproveOptions {
   /** Manifest of the shard's swarm. */
   readonly file?: string;
+}
+
+export interface WaivingOptions extends ApproveOptions {
+  readonly assumeNothingLost?: boolean;
 }
 
 export const addShard = (cluster: ClusterAccess, hub: string, name: string, options: AddOptions, output: Output) =>
@@ -41,9 +46,11 @@ export function renewLinks(
   cluster: ClusterAccess,
   hub: string,
   name: string | undefined,
-  options: ApproveOptions,
+  options: WaivingOptions,
   output: Output,
 ) {
+  if (options.assumeNothingLost)
+    return runSteps(cluster, options, output, `${hub} does not wait for ${name}.`, (steps) => waive(steps, hub, name));
   return runSteps(cluster, options, output, `Packets arrive both ways on ${name ?? "every link"}.`, async (steps) => {
     const family = await steps.reader.family(hub, name);
     if (family.kind === "failed") return family;
@@ -54,6 +61,21 @@ export function renewLinks(
       ? opened
       : failed(exitCodes.unreachable, unknown.join("\n"));
   });
+}
+
+/** Has a restored hub stop waiting for one shard. It goes on trusting the chain that it knows. */
+async function waive(steps: Steps, swarm: string, name: string | undefined): Promise<Outcome> {
+  if (name === undefined) return failed(exitCodes.usage, "--assume-nothing-lost needs the name of a shard.");
+  const family = await steps.reader.family(swarm, name);
+  if (family.kind === "failed") return family;
+  const link = findLink(family.hub.links, name);
+  if (!link || link.retired) return failed(exitCodes.notFound, `${swarm} has no open link ${name}.`);
+  const isDone = ({ links }: ChainView) => {
+    const { unheard, lost } = findLink(links, name) ?? {};
+    return !unheard && !lost;
+  };
+  const action = { kind: "set-link", name, peer: link.peer, assumeNothingLost: true } as const;
+  return isDone(family.hub) ? done : govern(steps, family.hub, action, isDone);
 }
 
 /** Returns the hub's spec without its banks, its gateways, and whatever names one swarm alone. */
@@ -74,7 +96,7 @@ async function ensureSwarm(steps: Steps, hub: string, name: string, file: string
   if (listed.kind === "failed") return listed;
   const isWanted = (link: ReturnType<typeof linkOf>) => link?.name === name && link.hub.swarm === hub;
   if (family.shards[0] || listed.objects.some((swarm) => isWanted(linkOf(swarm)))) return done;
-  if (family.hub.links?.all.some((link) => link.name === name))
+  if (findLink(family.hub.links, name) && !isUnusedAt(family.hub, name))
     return failed(exitCodes.refused, `${hub} has a link ${name} already. Restore that chain, or choose another name.`);
   const model = await readSpec(cluster, hub);
   if (model.kind === "failed") return model;

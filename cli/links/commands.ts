@@ -2,8 +2,10 @@
 import { keysHelp } from "../governance/commands.ts";
 import { parseName, parseSeconds } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
-import type { AddOptions } from "./add-and-renew.ts";
+import type { AddOptions, WaivingOptions } from "./add-and-renew.ts";
 import type { MoveOptions } from "./move.ts";
+
+const waiver = "let a restored hub go on without hearing from a shard that is gone for good";
 
 export function addLinkCommands({ command, onCluster, inCluster }: CommandBuilder): void {
   const onHub = (verb: string, description: string) =>
@@ -22,8 +24,9 @@ export function addLinkCommands({ command, onCluster, inCluster }: CommandBuilde
       ),
     );
   governed("renew", "Link chains again after a restore, or after their trust has expired.")
-    .argument("[name]", "name of the shard; default: all", parseName)
-    .action((hub: string, name: string | undefined, options: ClusterCommandOptions<AddOptions>) =>
+    .argument("[name]", "name of the shard; default: all that are not retired", parseName)
+    .option("--assume-nothing-lost", `${waiver}; needs the shard's name`)
+    .action((hub: string, name: string | undefined, options: ClusterCommandOptions<WaivingOptions>) =>
       inCluster(options, async (cluster, output) =>
         (await import("./add-and-renew.ts")).renewLinks(cluster, hub, name, options, output),
       ),
@@ -38,6 +41,14 @@ export function addLinkCommands({ command, onCluster, inCluster }: CommandBuilde
     .action((hub: string, bics: string[], options: ClusterCommandOptions<MoveOptions>) =>
       inCluster(options, async (cluster, output) =>
         (await import("./move.ts")).moveBanks(cluster, hub, bics, options, output),
+      ),
+    );
+  governed("retire", "End the link to a shard that has no banks and no money any more, even if its swarm is gone.")
+    .argument("<name>", "name of the shard", parseName)
+    .option("--assume-nothing-lost", waiver)
+    .action((hub: string, name: string, options: ClusterCommandOptions<WaivingOptions>) =>
+      inCluster(options, async (cluster, output) =>
+        (await import("./retire.ts")).retireShard(cluster, hub, name, options, output),
       ),
     );
   onHub(

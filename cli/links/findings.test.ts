@@ -18,6 +18,7 @@ import {
 } from "./findings.ts";
 import { finishMove } from "./move.ts";
 import { buildAudit, verdictOf } from "./reports.ts";
+import { findTies } from "./retire.ts";
 import type { Steps } from "./steps.ts";
 
 const bank = bicOf(0);
@@ -39,7 +40,7 @@ function start() {
         const { name: from, leftAt } = formerHomes?.at(-1) ?? {};
         return { bic, home, moves, from, leftAt };
       }),
-      accounts: rows.map(({ institution, currency }) => ({ bic: institution, currency })),
+      accounts: rows.map(({ institution, currency, name }) => ({ bic: institution, currency, name })),
       restores: restores.get(name) ?? [],
     };
   }
@@ -62,7 +63,15 @@ function start() {
 
 test("money in transit is listed, and is no debt even if it arrives between the readings", () => {
   const { linked, family, fund, audit, obstacles } = start();
-  expect(audit()).toEqual({ flows: [], homes: [], lostAccounts: [], restores: [], problems: [], unknown: [] });
+  expect(audit()).toEqual({
+    flows: [],
+    homes: [],
+    lostBanks: [],
+    lostAccounts: [],
+    restores: [],
+    problems: [],
+    unknown: [],
+  });
   const { hub } = family();
   fund(7, "a");
   expect(audit().flows).toEqual([{ from: "hub", to: "p", bic: bank, currency: "EUR", state: "in-transit", amount: 7 }]);
@@ -122,11 +131,41 @@ test("a move that a restored hub lost may be repeated, but only to the same home
   expect(["hub", "p", "q"].map((name) => linked.balance(name, 0))).toEqual([0, 0, 100]);
 });
 
-test("a shard that cannot be read fails the audit, and forbids a move", () => {
+test("a shard that cannot be read fails the audit, and forbids only a move from it or to it", () => {
   const { linked, family } = start();
   const partial = { ...family(), unknown: [{ name: "r", reason: "Down." }] };
   expect(verdictOf(buildAudit(partial, family(), linked.now))).toBe(exitCodes.unreachable);
-  expect(findObstacles(family(), partial, [bank], "q", linked.now)).toEqual(["What r has credited is unknown. Down."]);
+  expect(findObstacles(family(), partial, [bank], "r", linked.now)).toEqual(["What r has credited is unknown. Down."]);
+  expect(findObstacles(family(), partial, [bank], "q", linked.now)).toEqual([]);
+  linked.now += 60_000;
+  linked.relay("p", "hub");
+  linked.relay("hub", "p");
+  expect(findObstacles(family(), family(), [bank], "hub", linked.now)).toEqual([]);
+  expect(findObstacles(family(), family(), [bank], "q", linked.now)).toHaveLength(2);
+});
+
+test("the audit names a lost bank, and a lost account in full", () => {
+  const { linked, checkpoint, audit } = start();
+  const restore = checkpoint("hub");
+  const [bic, key] = [bicOf(2), "ab".repeat(32)];
+  linked.govern("hub", { kind: "add-institution", institution: { bic, key, home: "q" } });
+  linked.govern("hub", { kind: "open-account", account: { institution: bank, currency: "EUR", name: "reserve" } });
+  linked.relay("hub", "p");
+  restore();
+  expect(audit().lostBanks).toEqual([{ shard: "p", index: 2, bic, home: "q" }]);
+  for (const name of linked.shards)
+    linked.govern("hub", { kind: "set-link", name, peer: linked.peer(name), assumeNothingLost: true });
+  linked.govern("hub", { kind: "open-account", account: { institution: bank, currency: "EUR", name: "reserves" } });
+  expect(audit().lostAccounts).toEqual([{ shard: "p", index: 2, bic: bank, currency: "EUR", name: "reserve" }]);
+});
+
+test("a shard that was lost while empty is retired or replaced, and one with a bank is neither", () => {
+  const { linked, view, family } = start();
+  linked.add("r");
+  linked.create("r");
+  expect(checkLineage(view("hub"), { ...view("r"), chainId: "new" })).toBe("");
+  expect(findTies(family(), "r", false)).toEqual([]);
+  expect(findTies(family(), "p", true)).toEqual([`Move these banks out of p first: ${bank}.`]);
 });
 
 test("only the linked chain or a restore of it may be linked, and only the end that needs it is renewed", () => {

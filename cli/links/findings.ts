@@ -2,6 +2,7 @@
 import { type DirectionStatus, staleSeconds } from "../../client/relay-status.ts";
 import type { ValidatorSwarmSpec } from "../../operator/api/spec/spec.ts";
 import { servedInstitutions } from "../../operator/objects/gateway-placement.ts";
+import { isUnused } from "../../protocol/ledger/links/retirement.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
 import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
@@ -29,7 +30,7 @@ export interface ChainView {
   readonly links: Links | undefined;
   /** Both by index. */
   readonly banks: readonly Bank[];
-  readonly accounts: readonly { readonly bic: string; readonly currency: string }[];
+  readonly accounts: readonly { readonly bic: string; readonly currency: string; readonly name?: string | undefined }[];
   /** The restores that led to this chain, newest first, as far as their genesis documents are kept. */
   readonly restores: readonly RestorePoint[];
 }
@@ -52,9 +53,20 @@ export const continues = (chain: ChainView, chainId: string): boolean =>
 /** Returns why one end needs `set-link`; "" if it does not. */
 export function renewalOf(receiver: ChainView, sender: ChainView, now: number): string {
   const link = endAt(receiver, sender);
-  if (!link) return "the link is not open";
+  if (!link || link.retired) return "the link is not open";
   if (link.peer.chainId !== sender.chainId) return `it trusts another chain than that of swarm ${sender.swarm}`;
   return checkExpiry(link.peer, { now })?.reason ?? "";
+}
+
+/** Returns whether the hub has a link of that name which has never carried money, or led to a bank's home. */
+export function isUnusedAt({ links, banks }: ChainView, name: string): boolean {
+  const link = findLink(links, name);
+  const places = banks.map(({ home, from }) => ({
+    home,
+    formerHomes: from ? [{ name: from, leftAt: 0, height: 0 }] : [],
+  }));
+  // A restored hub may have lost the link's use.
+  return link !== undefined && !link.unheard && !link.retired && isUnused(link, places);
 }
 
 /** Returns why the two chains must not be linked; "" if they may. */
@@ -62,6 +74,8 @@ export function checkLineage(hub: ChainView, shard: ChainView): string {
   if (shard.links?.shard !== shard.name)
     return `The chain of swarm ${shard.swarm} was not founded as the shard ${shard.name}.`;
   for (const [receiver, sender] of bothWays(hub, shard)) {
+    // A new chain may take the place of one that was lost while nothing had crossed.
+    if (receiver === hub && isUnusedAt(hub, shard.name)) continue;
     const linked = endAt(receiver, sender)?.peer.chainId;
     if (linked !== undefined && !continues(sender, linked))
       return (
@@ -150,11 +164,20 @@ export const findDisagreements = ({ hub, shards }: Family) =>
 
 /** Returns the shards' accounts that the hub does not have at the same index, in order. */
 export const findLostAccounts = ({ hub, shards }: Family) =>
-  shards.flatMap(({ name, accounts }) =>
-    accounts.flatMap(({ bic, currency }, index) => {
+  shards.flatMap(({ name: shard, accounts }) =>
+    accounts.flatMap(({ bic, currency, name }, index) => {
       const known = hub.accounts[index];
-      return known?.bic === bic && known.currency === currency ? [] : { shard: name, index, bic, currency };
+      const isKnown = known?.bic === bic && known.currency === currency && known.name === name;
+      return isKnown ? [] : { shard, index, bic, currency, ...(name && { name }) };
     }),
+  );
+
+/** Returns the shards' banks that the hub does not have at the same index, in order. */
+export const findLostBanks = ({ hub, shards }: Family) =>
+  shards.flatMap(({ name: shard, banks }) =>
+    banks.flatMap((bank, index) =>
+      hub.banks[index]?.bic === bank.bic ? [] : { shard, index, bic: bank.bic, home: bank.from ?? homeOf(bank) },
+    ),
   );
 
 /** Returns a sentence for each of the banks whose residency zone has no region in the new home, where it could not pay. */
@@ -172,11 +195,13 @@ export function findObstacles(first: Family, later: Family, bics: readonly strin
     later.shards.some(
       ({ name, banks }) => name === shard && banks.some((bank) => bank.bic === bic && homeOf(bank) === home),
     );
+  const homes = later.hub.banks.filter(({ bic }) => bics.includes(bic)).map(homeOf);
+  const isInvolved = ({ name }: { readonly name: string }) => name === home || homes.includes(name);
   return [
-    ...[...first.unknown, ...later.unknown].map(
-      ({ name, reason }) => `What ${name} has credited is unknown. ${reason}`,
-    ),
-    ...later.shards.flatMap((shard) => linkProblems(later.hub, shard, now)),
+    ...[...first.unknown, ...later.unknown]
+      .filter(isInvolved)
+      .map(({ name, reason }) => `What ${name} has credited is unknown. ${reason}`),
+    ...later.shards.filter(isInvolved).flatMap((shard) => linkProblems(later.hub, shard, now)),
     ...later.shards.flatMap((shard) => ownSuspensions(shard, bics)),
     ...findFlows(first, later)
       .filter(({ state, bic }) => state === "owed" && bics.includes(bic))

@@ -47,8 +47,18 @@ export const linkAuditSchema = z.object({
     z.object({ bic, shard, atShard: text("Its home there."), atHub: text("Its home at the hub.") }),
     "Homes on which chains disagree.",
   ),
+  lostBanks: list(
+    z.object({ shard, index: count("Index of the bank."), bic, home: text("Its home before its last move, if any.") }),
+    "Banks that a shard has and the hub lacks.",
+  ),
   lostAccounts: list(
-    z.object({ shard, index: count("Index of the account."), bic, currency }),
+    z.object({
+      shard,
+      index: count("Index of the account."),
+      bic,
+      currency,
+      name: text("Absent for the main account.").optional(),
+    }),
     "Accounts that a shard has and the hub lacks.",
   ),
   restores: list(

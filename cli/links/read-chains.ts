@@ -9,7 +9,7 @@ import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { type RestorePoint, restorePointSchema } from "../../protocol/ledger/state/genesis.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
-import { linksSchema } from "../../protocol/ledger/state/links/state.ts";
+import { findLink, linksSchema, openLinks } from "../../protocol/ledger/state/links/state.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { listObjects, noSignal } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
@@ -82,7 +82,7 @@ export class ChainReader implements Disposable {
     return { kind: "chain", name, swarm, chainId, links, banks, accounts, restores };
   }
 
-  /** Includes shards that still name a deleted hub of which this one is a restore. `only`: one shard's name. */
+  /** Includes shards that still name a deleted hub of which this one is a restore. `only`: one shard's name, which may be a retired one's. */
   async family(hubSwarm: string, only?: string): Promise<Family | Failed> {
     const hub = await this.chain(hubName, hubSwarm);
     if (hub.kind === "failed") return hub;
@@ -94,13 +94,14 @@ export class ChainReader implements Disposable {
     for (const object of listed.objects) {
       const link = linkOf(object);
       if (!link || object.metadata.deletionTimestamp || (only ?? link.name) !== link.name) continue;
+      if (!only && findLink(hub.links, link.name)?.retired) continue;
       const isOwn = link.hub.swarm === hubSwarm;
       if (!isOwn && (existing.has(link.hub.swarm) || hub.restores.length === 0)) continue;
       const read = await this.chain(link.name, object.metadata.name);
       if (isOwn || read.kind === "failed" || continues(hub, endAt(read, hub)?.peer.chainId ?? ""))
         found.push({ name: link.name, read });
     }
-    const names = only ? [only] : [...(hub.links?.all ?? []), ...found].map(({ name }) => name);
+    const names = only ? [only] : [...openLinks(hub.links), ...found].map(({ name }) => name);
     const chains = [...new Set(names)].sort().map((name) => {
       const reads = found.filter((each) => each.name === name).map(({ read }) => read);
       return { name, read: onlyChain(reads, `the shard ${name} of ${hubSwarm}`) };
@@ -138,7 +139,13 @@ export class ChainReader implements Disposable {
 
 function onlyChain([read, other]: readonly (ChainView | Failed)[], what: string): ChainView | Failed {
   if (other) return failed(exitCodes.refused, `Several swarms claim to be ${what}. Delete the one that was replaced.`);
-  return read ?? failed(exitCodes.notFound, `No swarm is ${what}. After a restore of the hub, delete the former hub.`);
+  return (
+    read ??
+    failed(
+      exitCodes.notFound,
+      `No swarm is ${what}. Restore or retire it. After a restore of the hub, delete the former hub.`,
+    )
+  );
 }
 
 async function readDirectory(settlement: SettlementClient) {
@@ -151,7 +158,11 @@ async function readDirectory(settlement: SettlementClient) {
       from: formerHomes.at(-1)?.name,
       leftAt: Number(formerHomes.at(-1)?.leftAt ?? 0),
     })),
-    accounts: accounts.map(({ institution, currency }) => ({ bic: institutions[institution]?.bic ?? "", currency })),
+    accounts: accounts.map(({ institution, currency, name }) => ({
+      bic: institutions[institution]?.bic ?? "",
+      currency,
+      ...(name && { name }),
+    })),
     isRestored: restored !== undefined,
   };
 }

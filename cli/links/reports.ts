@@ -15,6 +15,7 @@ import {
   findDisagreements,
   findFlows,
   findLostAccounts,
+  findLostBanks,
   linkProblems,
   ownSuspensions,
 } from "./findings.ts";
@@ -82,6 +83,7 @@ export function buildAudit(first: Family, later: Family, now: number): LinkAudit
     flows: findFlows(first, later),
     homes: findDisagreements(later),
     // The hub is read first, so an account that was opened since is not lost.
+    lostBanks: findLostBanks({ ...first, hub: later.hub }),
     lostAccounts: findLostAccounts({ ...first, hub: later.hub }),
     restores: [later.hub, ...later.shards].flatMap(({ name, restores }) =>
       restores.map(({ chainId, height, settledHeight }) => ({ name, chainId, height, settledHeight })),
@@ -91,8 +93,8 @@ export function buildAudit(first: Family, later: Family, now: number): LinkAudit
   };
 }
 
-export function verdictOf({ flows, homes, lostAccounts, unknown }: LinkAuditResult): ExitCode {
-  if (flows.some(({ state }) => state !== "in-transit") || homes.length + lostAccounts.length > 0)
+export function verdictOf({ flows, homes, lostBanks, lostAccounts, unknown }: LinkAuditResult): ExitCode {
+  if (flows.some(({ state }) => state !== "in-transit") || homes.length + lostBanks.length + lostAccounts.length > 0)
     return exitCodes.failed;
   return unknown.length > 0 ? exitCodes.unreachable : exitCodes.ok;
 }
@@ -104,12 +106,14 @@ const advice = {
   withheld:
     "The hub credits a shard no more than it was given. Repeat lost funding, or raise `credit` with set-link if the claim is right.",
   homes: "If that lasts, the hub has lost a move. Repeat it with swarm link move.",
-  accounts: "Open them again at the hub, in this order. Until then it refuses that shard's packets.",
+  banks: "Add them again at the hub, in this order and with these homes. Until then it adds no other bank.",
+  accounts:
+    "Open them again at the hub, in this order and with their limits. Until then it opens no other account, and no money crosses for them.",
   problems: "After a restore or an expiry, run swarm link renew.",
 };
 
 function formatAudit(audit: LinkAuditResult): readonly string[] {
-  const { flows, homes, lostAccounts, restores, problems, unknown } = audit;
+  const { flows, homes, lostBanks, lostAccounts, restores, problems, unknown } = audit;
   const section = (title: string, lines: readonly string[], remedy?: string) =>
     lines.length === 0 ? [] : [`${title}:`, ...[...lines, ...(remedy ? [remedy] : [])].map((line) => `  ${line}`)];
   const flowing = (wanted: string) =>
@@ -121,7 +125,11 @@ function formatAudit(audit: LinkAuditResult): readonly string[] {
       `${name}: all above height ${height} of chain ${chainId.slice(0, 16)}, known to have settled up to ${settledHeight}`,
   );
   const disputed = homes.map((each) => `${each.bic}: ${each.atShard} at ${each.shard}, ${each.atHub} at the hub`);
-  const lost = lostAccounts.map(({ index, bic, currency, shard }) => `${index}: ${bic} ${currency}, in ${shard}`);
+  const lost = lostAccounts.map(
+    ({ index, bic, currency, name, shard }) =>
+      `${index}: ${bic} ${currency}, ${name ? `named ${name}` : "without a name"}, in ${shard}`,
+  );
+  const missing = lostBanks.map(({ index, bic, home, shard }) => `${index}: ${bic} with the home ${home}, in ${shard}`);
   const unread = unknown.map(({ name, reason }) => `${name}: ${reason}`);
   return [
     ...section("Blocks that restores lost", lostBlocks, advice.restores),
@@ -129,6 +137,7 @@ function formatAudit(audit: LinkAuditResult): readonly string[] {
     ...section("Withheld", flowing("withheld"), advice.withheld),
     ...section("Owed", flows.filter(({ state }) => state === "owed").map(describeDebt), advice.owed),
     ...section("Homes on which chains disagree", disputed, advice.homes),
+    ...section("Banks that the hub has lost", missing, advice.banks),
     ...section("Accounts that the hub has lost", lost, advice.accounts),
     ...section("Links that are not current", problems, advice.problems),
     ...section("Unknown, so more may be lost or owed", unread),

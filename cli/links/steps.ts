@@ -5,7 +5,7 @@ import { tryParseJson } from "../../lib/json.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { proposalSchema } from "../../protocol/ledger/state/governance/action.ts";
-import type { SetHome, SetLink } from "../../protocol/ledger/state/governance/link-actions.ts";
+import type { LinkAction } from "../../protocol/ledger/state/governance/link-actions.ts";
 import { proposalId, shortId } from "../../protocol/ledger/state/governance/transaction.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { getObject, noSignal } from "../cluster/api-reads.ts";
@@ -75,7 +75,7 @@ const essenceOf = (action: object) =>
 export async function govern(
   steps: Steps,
   { name, swarm }: ChainView,
-  action: SetLink | SetHome,
+  action: LinkAction,
   isDone: (chain: ChainView) => boolean,
 ): Promise<Outcome> {
   const { cluster, reader, output, sign, deadline } = steps;

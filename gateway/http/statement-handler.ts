@@ -19,7 +19,14 @@ import {
 } from "../runtime/http-responses.ts";
 import { openAccountHistory, StatementError } from "../statements/account-history.ts";
 import { type Part, writePeriod } from "../statements/document.ts";
-import { findNotification, findReports, findStatements, requireCurrent, startOfOpenDay } from "../statements/period.ts";
+import {
+  addRetiredShards,
+  findNotification,
+  findReports,
+  findStatements,
+  requireCurrent,
+  startOfOpenDay,
+} from "../statements/period.ts";
 
 export interface StatementQuery {
   readonly document: "statement" | "report" | "notifications";
@@ -80,7 +87,7 @@ async function sendDocument(exchange: Exchange, query: StatementQuery, response:
       books: { account, calendar, allDays, read: openAccountHistory(scope, account, closed.signal) },
     };
   });
-  const periods = await findPeriods(exchange, sources, query);
+  const periods = addRetiredShards(await findPeriods(exchange, sources, query), directory, account);
   const parts = periods.map((period, at) => ({ ...sources[at]!, period }));
   const cursors = periods.map(({ last }) => lastCursorOfBlock(last));
   const headers = { "cache-control": "no-store", "x-cursor": formatCursors(sources, cursors) };
@@ -121,7 +128,8 @@ async function readCursor({ caller }: Exchange, sources: readonly Source[], from
   const places = splitPlaces(from);
   if (places === undefined) throw new StatementError(400, "`from` is not a cursor");
   const parsed = sources.map(({ scope: { directory } }) => parseCursor(directory, placeIn(places, directory)));
-  const isKnown = (name: string) => sources.some(({ chain }) => chain.name === name);
+  const { retiredShards } = sources[0]!.scope.directory;
+  const isKnown = (name: string) => retiredShards.has(name) || sources.some(({ chain }) => chain.name === name);
   // Another gateway may have heard of a new shard first.
   if (!places.keys().every(isKnown)) throw new StatementError(503, "`from` names a shard that is not known here");
   const cursors = parsed.map((one) => one!.cursor);

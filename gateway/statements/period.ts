@@ -9,6 +9,7 @@ import {
 } from "../../protocol/ledger/state/business-days.ts";
 import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import type { Directory } from "../chain/participant-directory.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
 import type { StatementHeader } from "../iso20022/statement/writer.ts";
 import { type ReadHistory, StatementError } from "./account-history.ts";
@@ -157,6 +158,24 @@ export async function findReports(chains: readonly AccountBooks[]): Promise<Peri
   const behind = periods.length > 1 ? periods.find(isBehind) : undefined;
   if (behind) throw stillReading(behind.day!.date);
   return numberedOverAll(chains, periods);
+}
+
+/**
+ * Returns the periods with what retired shards have left in the account, which the hub's period carries from then on.
+ * Throws `StatementError` for a day on which banks may have paid in one of them, because its entries would be missing.
+ */
+export function addRetiredShards(
+  [hub, ...shards]: readonly Period[],
+  { retiredShards, accounts }: Pick<Directory, "retiredShards" | "accounts">,
+  account: number,
+): readonly Period[] {
+  const { day } = hub!;
+  if (!day) return [hub!, ...shards];
+  const { from } = joinPeriods([hub!, ...shards]).day!;
+  const [name] = retiredShards.entries().find(([, paidUntil]) => from <= paidUntil) ?? [];
+  if (name) throw new StatementError(410, `the statement of ${formatDate(day.date)} needs the retired shard ${name}`);
+  const { carried = 0n } = accounts.get(account) ?? {};
+  return [{ ...hub!, day: { ...day, opening: day.opening + carried, closing: day.closing + carried } }, ...shards];
 }
 
 /** Returns the header of the one document for the periods of all chains. */

@@ -23,9 +23,13 @@ function shard(name: string, direction: object): StoredObject {
 
 /** Returns the hub's status after it has had these shards, one list after the other. */
 function statusAfter(...steps: readonly (readonly StoredObject[])[]) {
+  return statusWith(undefined, steps);
+}
+
+function statusWith(onChain: readonly string[] | undefined, steps: readonly (readonly StoredObject[])[]) {
   const last = steps.reduce<ValidatorSwarmStatus>((before, all) => {
     const objects = { get: () => undefined, list: () => all, childrenOf: () => all, hasReached: () => true };
-    return withLinks(empty, { objects, swarm: swarmNamed("hub"), spec, reports: [], before, now: 0 });
+    return withLinks(empty, { objects, swarm: swarmNamed("hub"), spec, reports: [], onChain, before, now: 0 });
   }, empty);
   return last.conditions.find(({ type }) => type === "Linked");
 }
@@ -35,8 +39,18 @@ const unopened = { state: "Stale", message: "the link is not opened yet" };
 
 test("a hub misses a deleted shard until another swarm has its link", () => {
   const lost = [[shard("a", current)], [shard("a", unopened)], [], []];
-  expect(statusAfter(...lost)).toMatchObject({ status: "False", message: "p1: its swarm a is gone. Restore it." });
+  expect(statusAfter(...lost)).toMatchObject({
+    status: "False",
+    message: expect.stringMatching(/^p1: its swarm a is gone/),
+  });
   expect(statusAfter(...lost, [shard("b", current)])).toMatchObject({ status: "True" });
+});
+
+test("a hub misses a deleted shard until its link is retired, even one that it has never seen", () => {
+  const deleted = [[shard("a", current)], []];
+  expect(statusWith(["p1"], deleted)).toMatchObject({ status: "False", message: expect.stringContaining("swarm a") });
+  expect(statusWith(["p1"], [[]])).toMatchObject({ status: "False" });
+  expect(statusWith([], deleted)).toBeUndefined();
 });
 
 test("a hub forgets a shard that was never linked", () => {

@@ -20,6 +20,8 @@ interface LinkInput {
   readonly swarm: StoredObject;
   readonly spec: ValidatorSwarmSpec;
   readonly reports: readonly Pick<Report, "role" | "awaitsHub">[];
+  /** At a hub: the shards to which its ledger has an open link. Absent while unknown. */
+  readonly onChain?: readonly string[] | undefined;
   readonly before: ValidatorSwarmStatus | undefined;
   /** ms since the Unix epoch. */
   readonly now: number;
@@ -72,7 +74,7 @@ function reportShard({ objects, swarm, spec, before, now }: LinkInput, wanted: L
   return { finding: findingOf(stateOf(link), problems), fields: { link } };
 }
 
-function reportHub({ objects, swarm, before }: LinkInput) {
+function reportHub({ objects, swarm, onChain, before }: LinkInput) {
   const swarms = shardsOf(objects, idOf(swarm));
   const opened = before?.shards?.filter((each) => each.opened) ?? [];
   const present = [...swarms].map(([name, shard]) => {
@@ -80,12 +82,22 @@ function reportHub({ objects, swarm, before }: LinkInput) {
     const isOpened = link?.toHub.ageMinutes !== undefined || opened.some((each) => each.name === name);
     return { name, swarm: shard.metadata.name, state: stateOf(link), ...(isOpened && { opened: true }) };
   });
-  // The ledger keeps a link for ever, and balances and statements wait for its shard.
-  const deleted = opened.filter(({ name }) => !swarms.has(name)).map((each) => ({ ...each, state: "Stale" as const }));
+  // Balances and statements wait for a shard until its link is retired.
+  const deleted = (onChain ?? opened.map(({ name }) => name))
+    .filter((name) => !swarms.has(name))
+    .map((name) => ({
+      name,
+      swarm: name,
+      ...before?.shards?.find((each) => each.name === name),
+      state: "Stale" as const,
+      opened: true,
+    }));
   const shards = [...deleted, ...present].slice(0, maxLinks);
   if (shards.length === 0) return undefined;
   const problems = [
-    ...deleted.map(({ name, swarm }) => `${name}: its swarm ${swarm} is gone. Restore it.`),
+    ...deleted.map(
+      ({ name, swarm }) => `${name}: its swarm ${swarm} is gone. Restore it, or retire it with swarm link retire.`,
+    ),
     ...present.flatMap(({ name, state }) => (state === "Current" ? [] : `${name}: ${state}.`)),
   ];
   return { finding: findingOf(worstOf(shards.map(({ state }) => state)), problems), fields: { shards } };

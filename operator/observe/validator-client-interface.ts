@@ -96,6 +96,8 @@ export interface Validators {
   readonly institutionKeys?: (swarm: ObjectId) => Promise<ReadonlyMap<string, string>>;
   /** The banks' controls and announced changes, as far as validators agree on them. Unproven. */
   readonly policies?: (swarm: ObjectId) => BankPolicies | undefined;
+  /** Returns the shards to which the chain has an open link; undefined while that is unknown. */
+  readonly shards?: (swarm: ObjectId) => readonly string[] | undefined;
   /** What other sites have proven; undefined if there are none, or a validator here follows the chain. */
   readonly remote?: (swarm: ObjectId) => RemoteView | undefined;
   readonly forkCheck: (swarm: ObjectId) => ForkCheck;

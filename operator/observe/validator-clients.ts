@@ -109,6 +109,7 @@ export function createValidatorClients(options: ValidatorClientsOptions): Valida
     directory: (swarm) => provenDirectory(swarms.get(swarm)?.collector),
     institutionKeys: async (swarm) => swarms.get(swarm)?.collector.institutionKeys() ?? new Map(),
     policies: (swarm) => swarms.get(swarm)?.collector.policies(),
+    shards: (swarm) => swarms.get(swarm)?.collector.shards(),
     remote: (swarm) => swarms.get(swarm)?.collector.remote(),
     forkCheck: (swarm) => swarms.get(swarm)?.forks.result() ?? {},
     corruptSeats: (swarm) => swarms.get(swarm)?.corrupt.recent() ?? [],

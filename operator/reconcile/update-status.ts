@@ -77,11 +77,13 @@ export async function updateStatus(
   const platformKey = options.platform.auditorKey;
   const audited = withAuditWarning(sized, { spec: observed.swarm.spec, platformKey, before, now });
   const warned = withHistoryWarning(audited, { spec: observed.swarm.spec, before, now });
+  const onChain = options.validators.shards?.(run.id);
   const linked = withLinks(warned, {
     objects: run.objects,
     swarm: object,
     spec: observed.swarm.spec,
     reports: snapshot.reports,
+    onChain,
     before,
     now,
   });

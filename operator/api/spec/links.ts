@@ -46,7 +46,10 @@ export const shardsStatus = listMap(
     name: anyText(63).meta({ description: "Name of the link." }),
     swarm: anyText(63).meta({ description: "Name of the shard's ValidatorSwarm." }),
     state: state(),
-    opened: z.boolean().optional().meta({ description: "A packet has crossed. The entry then outlasts its swarm." }),
+    opened: z
+      .boolean()
+      .optional()
+      .meta({ description: "Its link was opened. The entry then outlasts its swarm, until the link is retired." }),
   }),
   ["name"],
   maxLinks,

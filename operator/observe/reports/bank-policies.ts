@@ -27,8 +27,8 @@ const minIntervalMs = 2_000;
 /** A shard gets changes in packets from its hub, which no status shows. So any new block counts after this time, ms. */
 const maxIntervalMs = 30_000;
 
-/** Returns one text for all of a directory's controls, so that validators have to agree on all of them. */
-export function policiesIn({ institutions }: GetDirectoryResponse): string {
+/** Returns one text for all of a directory's controls and shards, so that validators have to agree on all of them. */
+export function policiesIn({ institutions, shards }: GetDirectoryResponse): string {
   const entries = institutions.map(({ bic, policy: text }) => {
     const policy = decodePolicy(text);
     return policy
@@ -42,12 +42,19 @@ export function policiesIn({ institutions }: GetDirectoryResponse): string {
         ]
       : [bic];
   });
-  return JSON.stringify(entries);
+  return JSON.stringify([entries, shards]);
 }
 
 /** `sources`: the validators that answer. `poll` is cheap, and reads only when their statuses give a reason. */
 export function createPolicyWatch(clock: Clock, sources: () => readonly PolicySource[], onChange: () => void) {
-  let known: { readonly text: string; readonly policies: BankPolicies; readonly firstDue: number } | undefined;
+  let known:
+    | {
+        readonly text: string;
+        readonly policies: BankPolicies;
+        readonly shards: readonly string[];
+        readonly firstDue: number;
+      }
+    | undefined;
   let read = { at: Number.NEGATIVE_INFINITY, governed: "", heights: "" };
   let isBusy = false;
   let isClosed = false;
@@ -74,9 +81,10 @@ export function createPolicyWatch(clock: Clock, sources: () => readonly PolicySo
     if (text === undefined) turn += 1;
     else read = now;
     if (text !== undefined && text !== known?.text) {
-      const policies: BankPolicies = new Map(JSON.parse(text));
+      const [entries, shards] = JSON.parse(text);
+      const policies: BankPolicies = new Map(entries);
       const due = policies.values().flatMap((policy) => policy?.announced.map(({ dueAt }) => dueAt) ?? []);
-      known = { text, policies, firstDue: due.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY) };
+      known = { text, policies, shards, firstDue: due.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY) };
       onChange();
     }
     cancel = clock.after(minIntervalMs, () => {
@@ -89,6 +97,8 @@ export function createPolicyWatch(clock: Clock, sources: () => readonly PolicySo
     poll,
     /** The last ones on which validators agreed; undefined before that. */
     policies: (): BankPolicies | undefined => known?.policies,
+    /** The shards to which the chain has an open link, as of the same reading. */
+    shards: () => known?.shards,
     close(): void {
       isClosed = true;
       cancel?.();

@@ -86,6 +86,8 @@ export interface ReportCollector {
   readonly institutionKeys: () => Promise<ReadonlyMap<string, string>>;
   /** The banks' controls on which validators last agreed; undefined before that. */
   readonly policies: () => BankPolicies | undefined;
+  /** Returns the shards to which the chain has an open link; undefined until validators have agreed on them. */
+  readonly shards: () => readonly string[] | undefined;
   /** Sets whether the chain is kept from resting, as a canary needs views to compare. */
   readonly keepTicking: (isWanted: boolean) => void;
   readonly close: () => Promise<void>;
@@ -245,6 +247,7 @@ export function createReportCollector(options: ReportCollectorOptions): ReportCo
     confirmDate: (date) => callAll(pods.values().filter(awaitsDate), (each) => each.confirmDate(date)),
     institutionKeys: () => askMajority(recipientsOf(pods.values()).map((each) => each.institutionKeys)),
     policies: policyWatch.policies,
+    shards: policyWatch.shards,
     keepTicking,
     async close() {
       closed = true;

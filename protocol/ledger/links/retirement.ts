@@ -40,8 +40,11 @@ function checkBanksLeft({ institutions, duplicateWindow }: ChainState, name: str
   return until > 0 ? `${name} still knows duplicates: it may retire from ${new Date(until).toISOString()}` : "";
 }
 
-/** Payments keep the sum of a shard's balances, so that sum is what the hub has given and not got back. */
-function checkMoneyLeft({ name, given, withheld }: Link): string {
+/**
+ * Returns why the shard is not square with its hub; "" if it is. Payments keep the sum of a shard's balances, so that sum
+ * is what the hub has given and not got back.
+ */
+export function checkMoneyLeft({ name, given, withheld }: Link): string {
   if (withheld) return `the hub withholds money that ${name} has sent`;
   const [currency, amount = 0] = Object.entries(given).find(([, sum]) => sum !== 0) ?? [];
   if (amount === 0) return "";

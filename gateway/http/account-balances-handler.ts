@@ -16,7 +16,8 @@ import { type HttpResponse, jsonResponse, retryLater } from "../runtime/http-res
 export async function getAccountsResponse({ chains }: GatewayContext, institution: number): Promise<HttpResponse> {
   const home = chains.homeOf(institution);
   if (isUnavailable(home)) return retryLater(503, 1000, home.reason);
-  const all = chains.all();
+  // It has to be the directory that names these chains, because it carries the parts of retired ones.
+  const [all, directory] = [chains.all(), chains.directory()];
   if (isUnavailable(all)) return retryLater(503, 1000, all.reason);
   const shard = shardOf(home.scopeOf(institution).directory);
   const asked = [...new Set([home, ...all])];
@@ -29,7 +30,8 @@ export async function getAccountsResponse({ chains }: GatewayContext, institutio
     const digits = currencyOf(currency)?.digits ?? 0;
     const money = (amount: bigint) => formatMinorUnits(amount, digits);
     const parts = everywhere.filter((one) => one.currency === currency && one.name === account.name);
-    const total = unwrapTotal(parts.reduce((sum, one) => sum + one.balance - one.swept, 0n));
+    const { carried = 0n } = directory?.accounts.get(account.index) ?? {};
+    const total = unwrapTotal(parts.reduce((sum, one) => sum + one.balance - one.swept, carried));
     return {
       currency,
       name: account.name || undefined,

@@ -90,7 +90,7 @@ async function sendDocument(exchange: Exchange, query: StatementQuery, response:
   const periods = addRetiredShards(await findPeriods(exchange, sources, query), directory, account);
   const parts = periods.map((period, at) => ({ ...sources[at]!, period }));
   const cursors = periods.map(({ last }) => lastCursorOfBlock(last));
-  const headers = { "cache-control": "no-store", "x-cursor": formatCursors(sources, cursors) };
+  const headers = { "cache-control": "no-store", "x-cursor": formatCursors(sources, cursors, query.from) };
   if (periods.every(({ day, bookings }) => !day && bookings === 0)) return response.writeHead(204, headers).end();
   response.writeHead(200, { ...headers, "content-type": XML_TYPE });
   for await (const pieces of writePeriod(parts, query.details ?? true)) {
@@ -105,12 +105,13 @@ async function sendDocument(exchange: Exchange, query: StatementQuery, response:
 
 type Source = Omit<Part, "period"> & { readonly chain: GatewayContext };
 
-const formatCursors = (sources: readonly Source[], cursors: readonly bigint[]): string =>
-  joinPlaces(
-    new Map(
-      sources.map(({ chain, scope }, at) => [chain.name, formatCursor(scope.directory, { cursor: cursors[at]! })]),
-    ),
-  );
+/** A shard that only `from` names keeps its place. It is retired, or another gateway has heard of it first. */
+function formatCursors(sources: readonly Source[], cursors: readonly bigint[], from = "0"): string {
+  const places = new Map(splitPlaces(from));
+  for (const [at, { chain, scope }] of sources.entries())
+    places.set(chain.name, formatCursor(scope.directory, { cursor: cursors[at]! }));
+  return joinPlaces(places);
+}
 
 async function findPeriods(exchange: Exchange, sources: readonly Source[], { document, date, from }: StatementQuery) {
   const all = sources.map(({ books }) => books);
@@ -128,10 +129,6 @@ async function readCursor({ caller }: Exchange, sources: readonly Source[], from
   const places = splitPlaces(from);
   if (places === undefined) throw new StatementError(400, "`from` is not a cursor");
   const parsed = sources.map(({ scope: { directory } }) => parseCursor(directory, placeIn(places, directory)));
-  const { retiredShards } = sources[0]!.scope.directory;
-  const isKnown = (name: string) => retiredShards.has(name) || sources.some(({ chain }) => chain.name === name);
-  // Another gateway may have heard of a new shard first.
-  if (!places.keys().every(isKnown)) throw new StatementError(503, "`from` names a shard that is not known here");
   const cursors = parsed.map((one) => one!.cursor);
   for (const [at, { chain, scope }] of sources.entries()) {
     const gone = parsed[at];

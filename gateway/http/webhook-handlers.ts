@@ -86,7 +86,8 @@ export async function getEntry(
       return body && { status: 200, type: "application/json", body };
     });
   }
-  const searched = [...places].filter(([, place]) => place !== "0" || places.size === 1);
+  const retired = gateway.chains.directory()?.retiredShards;
+  const searched = [...places].filter(([name, place]) => (place !== "0" || places.size === 1) && !retired?.has(name));
   const answers = await untilFirst(searched.map(findIn), ({ status }) => status === 200);
   return answers.find((answer) => answer !== NO_ENTRY) ?? NO_ENTRY;
 }

@@ -214,7 +214,8 @@ export function openLedger(
     const { header, body, hash } = block;
     const { resolutions, counters } = finishPayments(requireCurrent(), state, time);
     const paid = counters.settledPayments - state.settledPayments;
-    const context = { chainId, chainName, accounts, rules, crypto, header, before: state.set };
+    const isRestored = restored !== undefined;
+    const context = { chainId, chainName, isRestored, accounts, rules, crypto, header, before: state.set };
     const reputation = scoreTurn(state.reputation, config, header);
     const attendance = recordAttendance(state.attendance, config, header);
     const scored = { ...state, ...counters, reputation, ...(attendance && { attendance }) };

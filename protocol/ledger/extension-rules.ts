@@ -1,5 +1,6 @@
 /** The points at which extensions take part in executing a block, in the order of execution, and in pooling requests. */
 
+import type { ActionContext } from "./governance/action-result.ts";
 import {
   applyLinkAction,
   checkFunderAtHub,
@@ -40,8 +41,8 @@ export const extensionRules = {
   /** Returns why the state after a granted action does not suit the sections; "" if it does. */
   checkResult: checkLinkedResult,
   /** Executes an authorized action of an extension. */
-  apply: (action: ExtensionAction, context: Parameters<typeof applyNettingAction>[1]) =>
-    isLinkAction(action) ? applyLinkAction(context.state, action, context.time) : applyNettingAction(action, context),
+  apply: (action: ExtensionAction, context: Parameters<typeof applyNettingAction>[1] & ActionContext) =>
+    isLinkAction(action) ? applyLinkAction(context.state, action, context) : applyNettingAction(action, context),
   /** Executes an action that has another meaning with these sections; undefined if it has its usual one. */
   override(state: ChainState, action: Action) {
     const { links } = state;

@@ -18,6 +18,8 @@ export interface ActionContext {
   readonly height: number;
   readonly time: number;
   readonly authority: Authority;
+  /** True on a chain that continues another one's checkpoint. */
+  readonly isRestored?: boolean | undefined;
   /** Present if a site asks. */
   readonly role?: SiteRole | undefined;
 }

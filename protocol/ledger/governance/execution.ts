@@ -49,6 +49,7 @@ export interface GovernanceRules {
 export interface GovernanceContext {
   readonly chainId: Digest;
   readonly chainName: string;
+  readonly isRestored: boolean;
   readonly accounts: Accounts;
   readonly rules: GovernanceRules;
   readonly crypto: LedgerCrypto;
@@ -78,7 +79,7 @@ export function executeGovernance(
 }
 
 function applyTransaction(state: ChainState, transaction: GovernanceTransaction, context: GovernanceContext): Executed {
-  const { chainId, chainName, accounts, rules, crypto, header, before } = context;
+  const { chainId, chainName, isRestored, accounts, rules, crypto, header, before } = context;
   const hash = transactionHash(transaction.bytes);
   const toResult = (reason: string, next = state) => ({
     state: next,
@@ -110,7 +111,8 @@ function applyTransaction(state: ChainState, transaction: GovernanceTransaction,
   const closedEpoch = closesEpoch(action);
   if (closedEpoch && !header.closing) return toResult("only a block that closes its epoch may carry it");
   const role = signed.authority === "site" ? signed.role : undefined;
-  const applied = rules.govern(state, accounts, action, before, crypto, { chainName, height, time, authority, role });
+  const block = { chainName, isRestored, height, time, authority, role };
+  const applied = rules.govern(state, accounts, action, before, crypto, block);
   const result = closedEpoch && !waivesLiveQuorum(action) ? requireLiveQuorum(applied, context) : applied;
   if (result.kind === "granted") for (const account of result.opened ?? []) accounts.open(account);
   const [reason, changed] = result.kind === "refused" ? [result.reason, state] : ["", result.state];

@@ -1,6 +1,6 @@
 /** Executes the actions of links, and says which other actions a linked chain refuses. */
 
-import { type ActionResult, grant, refuse } from "../governance/action-result.ts";
+import { type ActionContext, type ActionResult, grant, refuse } from "../governance/action-result.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState, InstitutionState } from "../state/chain-state.ts";
 import type { Action } from "../state/governance/action.ts";
@@ -24,16 +24,20 @@ import { takeMovedShares } from "./moved-shares.ts";
 import { isUnused, retireLink } from "./retirement.ts";
 import { checkAdditions } from "./roster.ts";
 
-/** `time`: the block's, ms. */
-export function applyLinkAction(state: ChainState, action: LinkAction, time: number): ActionResult {
+export function applyLinkAction(state: ChainState, action: LinkAction, block: ActionContext): ActionResult {
+  const { time } = block;
   if (action.kind === "retire-link") return retireLink(state, action, time);
-  return action.kind === "set-link" ? setLink(state, action, time) : setHome(state, action, time);
+  return action.kind === "set-link" ? setLink(state, action, block) : setHome(state, action, time);
 }
 
 /** An anchor from the future would be trusted for longer than the trusting period, ms. */
 const maxAnchorLeadMs = 300_000;
 
-function setLink(state: ChainState, { name, peer, credit, assumeNothingLost }: SetLink, time: number): ActionResult {
+function setLink(
+  state: ChainState,
+  { name, peer, credit, assumeNothingLost }: SetLink,
+  { time, isRestored }: ActionContext,
+): ActionResult {
   const { links = noLinks } = state;
   if (links.shard && name !== links.shard) return refuse(`this shard has only the link ${links.shard}`);
   if (peer.chainId === state.chainId) return refuse("a chain cannot be linked to itself");
@@ -43,7 +47,7 @@ function setLink(state: ChainState, { name, peer, credit, assumeNothingLost }: S
   const known = findLink(links, name);
   const old = { ...(known ?? newLink(name, peer)), retired: undefined };
   // The restore may have lost this link, or its reopening.
-  const mayHaveLost = !links.shard && state.restoredTime !== undefined && (!known || known.retired);
+  const mayHaveLost = !links.shard && isRestored && (!known || known.retired);
   if (assumeNothingLost || mayHaveLost)
     Object.assign(old, { unheard: assumeNothingLost ? undefined : true, lost: undefined });
   // A restored chain uses heights again, and keys that were trusted by mistake may have signed any height.

@@ -97,7 +97,7 @@ test("every action that the hub accepts gives a directory that every shard accep
         if (directoryOf(linked).hash !== published) expectAdopted(linked);
       }
     }),
-    { numRuns: Number(process.env["RUNS"] ?? 8), seed: 1, endOnFailure: true },
+    { numRuns: 12, seed: 1, endOnFailure: true },
   );
   expect(ofDirectory.filter((kind) => !changed.has(kind))).toEqual([]);
 });

@@ -49,8 +49,8 @@ function lose(linked: LinkedChains, ...actions: ActionDocument[]): void {
 function expectSnapshotsHold(linked: LinkedChains): void {
   for (const [name, { genesis, chainId }] of linked.chains) {
     const options = { genesis, chainId, ids: createMemoryIds(), crypto: acceptingCrypto };
-    const copy = restoreLedger(options, linked.ledger(name).snapshot());
-    expect(copy).toMatchObject({ value: { executed: { root: linked.ledger(name).executed.root } } });
+    const ledger = linked.ledger(name);
+    expect(restoreLedger(options, ledger.snapshot(), ledger.executed.root).kind).toBe("ok");
   }
 }
 
@@ -322,7 +322,9 @@ describe("other actions", () => {
 
   test("a shard that changes its governors by admitting a site gets the hub's back", () => {
     const linked = start();
-    const card = cardOf("e", [seatOf("e", 0, 1)], { institutions: [] });
+    const seats = [seatOf("e", 0, 1)];
+    const site = { ...cardOf("e", seats).content.site, institutions: [] };
+    const card = cardOf("e", seats, { site, institutions: [] });
     expect(linked.govern("p", { kind: "admit-site", card, threshold: 1 })).toBe("");
     expect(linked.ledger("p").state.governance.keys).toHaveLength(2);
     linked.relay("hub", "p");

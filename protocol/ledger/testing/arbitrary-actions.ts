@@ -182,7 +182,7 @@ const fieldsOf: Readonly<Record<Action["kind"], Fields>> = {
   "cancel-proposal": { proposal },
   "withdraw-approval": { proposal, key: one(governor.key), expiresAt: one(1, 8e15) },
   "grant-access": { bic, ...access },
-  "revoke-access": { bic, names: one(["n0"], ["a", "n0", "n1"]), serials: maybe(serials) },
+  "revoke-access": { bic, names: one(["n0", "n1", "n2", "n4", "n256", "n512"], [..."abcde"]), serials: maybe(serials) },
   "set-controls": { bic: maybe(bic), controls },
   "cancel-changes": { bic: maybe(bic), controls: one(Object.keys(eachControl)) },
   "set-link": {
@@ -191,7 +191,11 @@ const fieldsOf: Readonly<Record<Action["kind"], Fields>> = {
     assumeNothingLost: maybe(one(true)),
   },
   "retire-link": { name: one("p", "q"), assumeNothingLost: maybe(one(true)) },
-  "set-home": { bics: fc.uniqueArray(bic, { minLength: 1 }), home: one("hub", "p", "q"), moving: maybe(one(true)) },
+  "set-home": {
+    bics: fc.uniqueArray(bic, { minLength: 1, maxLength: 2 }),
+    home: one("hub", "p", "q"),
+    moving: one(true, true, undefined),
+  },
   // A linked chain refuses all of netting before it reads any field.
   "open-netting-group": { group },
   "change-netting-group": { group },

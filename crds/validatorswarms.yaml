@@ -5367,7 +5367,7 @@ spec:
                           - Stale
                           - Unknown
                       opened:
-                        description: A packet has crossed. The entry then outlasts its swarm.
+                        description: Its link was opened. The entry then outlasts its swarm, until the link is retired.
                         type: boolean
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:

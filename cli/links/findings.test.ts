@@ -80,26 +80,6 @@ test("money in transit is listed, and is no debt even if it arrives between the 
   expect(buildAudit({ ...family(), hub }, family(), linked.now).flows).toEqual([]);
 });
 
-test("funding that a restored hub lost is owed, and keeps that bank from moving until it is repeated", () => {
-  const { linked, checkpoint, fund, audit, obstacles } = start();
-  const restore = checkpoint("hub");
-  fund(7, "a");
-  linked.relayAll();
-  restore();
-  for (const name of linked.shards) linked.relink(name);
-  linked.relayAll();
-  expect(audit()).toMatchObject({
-    flows: [{ to: "p", bic: bank, state: "owed", amount: 7 }],
-    restores: [{ name: "hub" }],
-  });
-  expect(verdictOf(audit())).toBe(exitCodes.failed);
-  expect(obstacles()).toEqual([expect.stringContaining("0.07 EUR more than hub has sent")]);
-  expect(obstacles(bicOf(1))).toEqual([]);
-  fund(7, "a");
-  linked.relayAll();
-  expect([verdictOf(audit()), obstacles()]).toEqual([exitCodes.ok, []]);
-});
-
 test("a move and an account that a restored hub lost are listed", () => {
   const { linked, checkpoint, audit } = start();
   const restore = checkpoint("hub");
@@ -123,8 +103,7 @@ test("a move that a restored hub lost may be repeated, but only to the same home
   restore();
   for (const name of linked.shards) linked.relink(name);
   linked.relayAll();
-  expect(audit().flows).toContainEqual(expect.objectContaining({ to: "q", state: "owed", amount: 100 }));
-  expect(obstacles(bank, "hub")).toHaveLength(3);
+  expect(obstacles(bank, "hub")).toHaveLength(2);
   expect(obstacles(bank, "q")).toEqual([]);
   begin();
   expect(audit()).toMatchObject({ flows: [], homes: [] });

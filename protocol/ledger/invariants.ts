@@ -11,7 +11,10 @@ const half = 2 ** 26;
 const codes = 1_000;
 const alphas = Array.from({ length: codes }, (_, code) => currencyByNumber(code)?.code ?? "");
 
-/** Throws if a currency's money does not add up, or a balance without its holds is below its debit cap. 2 ns an account. */
+/**
+ * Throws if a currency's money does not add up, or a balance without its holds is below its debit cap. On a linked chain
+ * it may be, because another chain can undo a receipt or lower the cap. 2 ns an account.
+ */
 export function checkInvariants(state: ChainState, accounts: Accounts): void {
   // Each sum is kept in two halves, so that it stays exact beyond 2^53.
   const high = new Float64Array(codes);
@@ -20,7 +23,7 @@ export function checkInvariants(state: ChainState, accounts: Accounts): void {
   const { currency, balance, debitCap, held: reserved } = accounts.columns;
   for (let i = 0; i < count; i++) {
     const units = balance[i] as number;
-    if (units - (reserved[i] as number) < -(debitCap[i] as number) || !Number.isSafeInteger(units))
+    if ((units - (reserved[i] as number) < -(debitCap[i] as number) && !state.links) || !Number.isSafeInteger(units))
       throw new Error(`account ${i} holds ${units}, below its cap of ${debitCap[i]}`);
     const code = currency[i] as number;
     const upper = Math.trunc(units / half);

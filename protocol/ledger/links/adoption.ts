@@ -12,11 +12,12 @@ import { governorsDigest } from "../state/governance/state.ts";
 import { controlsOf, controlsOfRecords, weakens } from "../state/institutions/controls.ts";
 import { encodePolicy } from "../state/institutions/policy.ts";
 import { formerReferencesAfter } from "../state/institutions/second-reference.ts";
-import { type Links, maxLinkedAccounts, maxLinkedInstitutions } from "../state/links/state.ts";
+import { type Links, maxLinkedAccounts, maxLinkedInstitutions, withLink } from "../state/links/state.ts";
 import { findInstitution } from "../state/lookup.ts";
 import { accountRowOf, ownerOf, type Page } from "./directory.ts";
 import { takeMovedShares } from "./moved-shares.ts";
 import { keepOwnSuspensions } from "./suspensions.ts";
+import { noteMove } from "./recovery.ts";
 
 export type LinkedState = ChainState & { readonly links: Links };
 type PageOf<Kind> = Extract<Page, { kind: Kind }>;
@@ -68,13 +69,16 @@ export function adoptPage(state: LinkedState, accounts: Accounts, page: Page, ti
 function adoptInstitutions(state: LinkedState, accounts: Accounts, page: PageOf<"institutions">, time: number) {
   const { first, rows } = page;
   const institutions = [...state.institutions];
+  const link = state.links.all[0]!;
+  let { ahead } = link;
   for (const [i, row] of rows.entries()) {
     const theirs = endRevokedKeys(row, time);
     const own = institutions[first + i];
     institutions[first + i] = own ? mergeInstitution(own, theirs, { time, expiryWindow: state.expiryWindow }) : theirs;
+    ahead = noteMove(ahead, first + i, own, theirs);
     if (own && own.delegate?.key !== theirs.delegate?.key) resetDelegated(accounts, first + i);
   }
-  return { ...state, institutions };
+  return { ...state, institutions, links: withLink(state.links, { ...link, ahead }) };
 }
 
 /** The hub's clock may be ahead of this chain's, and a revoked key must not count for the difference. */
@@ -123,33 +127,17 @@ function revisionAfter(own: InstitutionState, next: InstitutionState): number | 
 
 function adoptAccounts(state: LinkedState, accounts: Accounts, { first, rows }: PageOf<"accounts">): LinkedState {
   const issued = { ...state.issued };
-  const caps = { ...state.links.caps };
   for (const [i, row] of rows.entries()) {
     const index = first + i;
     const owner = findInstitution(state, row.institution);
     const fields = buildAccountFields({ ...row, openingBalance: 0 }, owner, currencyOf(row.currency)!.numeric);
     if (index === accounts.count) accounts.open(fields);
-    // A lower cap has to wait until the overdraft allows it (`tightenCaps`).
-    const { debitCap, ...atOnce } = fields;
-    changeSettings(accounts.columns, index, atOnce);
-    caps[index] = debitCap;
+    changeSettings(accounts.columns, index, fields);
+    accounts.touch(index);
     issued[row.currency] ??= 0;
   }
   const accountLabels = { ...state.accountLabels, ...labelsOf(rows, first) };
-  return { ...state, issued, accountLabels, links: { ...state.links, caps } };
-}
-
-/** Sets the debit caps that the hub wants, as far as overdrafts allow. */
-export function tightenCaps(links: Links, accounts: Accounts): Links {
-  if (!links.caps) return links;
-  const { balance, held, debitCap } = accounts.columns;
-  const left = Object.entries(links.caps).filter(([account, cap]) => {
-    const index = Number(account);
-    debitCap[index] = Math.max(cap, held[index]! - balance[index]!);
-    accounts.touch(index);
-    return debitCap[index] !== cap;
-  });
-  return { ...links, caps: left.length > 0 ? Object.fromEntries(left) : undefined };
+  return { ...state, issued, accountLabels };
 }
 
 /** Lets the hub's new governors take over, in a block that closes its epoch. Proposals of the former ones end. */

@@ -13,12 +13,13 @@ import { decodeTotals, encodeTotals } from "../state/links/totals.ts";
 import type { PendingTable } from "../state/pending/table.ts";
 import { receiptCode } from "../state/receipt-codes.ts";
 import type { Sweep } from "../trees/chain-receipts.ts";
-import { adoptPage, type LinkedState, tightenCaps } from "./adoption.ts";
+import { adoptPage, type LinkedState } from "./adoption.ts";
 import { buildDirectory, type Directory } from "./directory.ts";
 import { judgePacket, type PacketVerdict, type Receiver, type TakenPacket } from "./judgement.ts";
 import { departingShare, releaseShares } from "./moved-shares.ts";
+import { endRecoveries, reportRecovery } from "./recovery.ts";
 import { hear, Roster } from "./roster.ts";
-import { coverDebitCaps, credit, findDebtors, SweepBook, sweep, takeBack } from "./sweeps.ts";
+import { coverDebitCaps, followHub, followShard, SweepBook, sweep } from "./sweeps.ts";
 
 /** BLS checks, and packets taken or refused, that one block pays for together. Further packets are stale. */
 export const maxChecksPerBlock = 256;
@@ -90,14 +91,17 @@ export class LinkExecution {
 
   /** Ends a block after its governance. `isBusy`: it had messages or resolutions. Returns the receipts of its sweeps. */
   finish(first: ChainState, header: Header, { isBusy, isGoverned }: { isBusy: boolean; isGoverned: boolean }) {
-    const packets = [...this.taken.values()];
+    // The block's governance may have retired a link, or named another chain.
+    const packets = [...this.taken.values()].filter(({ link }) => {
+      const now = findLink(first.links, link.name);
+      return now && !now.retired && now.peer.chainId === link.peer.chainId;
+    });
     this.taken.clear();
     this.checksLeft = maxChecksPerBlock;
     if (!isLinked(first)) return { state: first, sweeps: [] };
     let state = packets.reduce((next, packet) => this.adopt(next, packet, header.time), first);
     const book = new SweepBook(state, this.accounts);
     for (const packet of packets) state = this.credit(state, packet, book);
-    state = { ...state, links: tightenCaps(state.links, this.accounts) };
     if (!state.links.shard) state = this.publishDirectory(state, isGoverned);
     // A change of homes leaves together with the money that it sends after a bank.
     const isUrgent = isGoverned || state.institutions !== first.institutions;
@@ -113,23 +117,23 @@ export class LinkExecution {
     if (!directory) return before;
     const state = directory.pages.reduce((next, page) => adoptPage(next, this.accounts, page, time), before);
     followGovernance(this.table, before, state, time);
-    const awaitsHub = directory.isWhole ? undefined : state.links.awaitsHub;
+    const awaitsHub = directory.isWhole && outbox.heard ? undefined : state.links.awaitsHub;
+    const all = [{ ...state.links.all[0]!, recovering: directory.isWhole ? undefined : (true as const) }];
     const shared = this.roster.sharedWith(state, outbox.size);
     // The hub's time counts, so a packet that was held back is as old as it was. A clock that runs ahead gains nothing.
     const directoryAt = directory.isWhole ? Math.min(link.time, time) : state.links.directoryAt;
-    return { ...state, links: { ...state.links, pages: directory.held, awaitsHub, shared, directoryAt } };
+    return { ...state, links: { ...state.links, all, pages: directory.held, awaitsHub, shared, directoryAt } };
   }
 
   private credit(state: LinkedState, { link, outbox, directory }: TakenPacket, book: SweepBook): LinkedState {
-    // The block's governance may have renewed the link, retired it, or named another chain.
-    const now = findLink(state.links, link.name);
-    if (!now || now.retired || now.peer.chainId !== link.peer.chainId) return state;
+    // The block's governance may have renewed the link.
+    const now = findLink(state.links, link.name)!;
     const peer = now.peer.time > link.peer.time ? now.peer : link.peer;
-    const read = { ...hear(now, outbox), peer, height: link.height, time: link.time, departures: outbox.departures };
-    // Without the whole directory, an index may name another account than the hub means.
-    const credited = directory?.isWhole === false ? read : credit(book, this.accounts, read, outbox, !directory);
-    const squared = directory?.isWhole ? takeBack(book, this.accounts, state, credited, outbox) : credited;
-    return { ...state, links: withLink(state.links, squared) };
+    const booked = directory
+      ? followHub(book, now, outbox, directory.isWhole)
+      : { ...followShard(book, state, now, outbox), ahead: now.recovering && outbox.ahead };
+    const read = { ...hear(booked, outbox), peer, height: link.height, time: link.time, departures: outbox.departures };
+    return { ...state, links: withLink(state.links, read) };
   }
 
   private publishDirectory(state: LinkedState, isGoverned: boolean): LinkedState {
@@ -146,10 +150,11 @@ export class LinkExecution {
     return { ...state, links: { ...state.links, all } };
   }
 
-  private sweep(state: LinkedState, header: Header, book: SweepBook): LinkedState {
-    const departures = findDepartures(state, this.table, this.accounts, header);
+  private sweep(before: LinkedState, header: Header, book: SweepBook): LinkedState {
+    const state = before.links.shard ? before : endRecoveries(before);
+    const departures = findDepartures(state, this.table, header);
     const report = state.links.shard && { departures, ...this.roster.report(state) };
-    const all = sweep(book, this.accounts, state).map((link) => (report ? announce(link, report) : link));
+    const all = sweep(book, state).map((link) => announce(link, { ...report, ...reportRecovery(state.links, link) }));
     const movedAt = advancesMove(state, departures, header) ? header.height : state.links.movedAt;
     const links = { ...state.links, all, departures, movedAt, sweptAt: header.time, unswept: undefined };
     return { ...state, shares: releaseShares(state, departures), links };
@@ -165,12 +170,12 @@ function announce(link: Link, news: Partial<Outbox>): Link {
 }
 
 /** Lists a departure for as long as a restored hub may have to finish the move again. */
-function findDepartures(state: LinkedState, table: PendingTable, accounts: Accounts, { height, time }: Header) {
+function findDepartures(state: LinkedState, table: PendingTable, { height, time }: Header) {
   const departures: Departures = {};
-  let debtors: Set<number> | undefined;
+  const toHub = state.links.shard ? state.links.all[0] : undefined;
   for (const [index, bank] of state.institutions.entries()) {
     if (bank.formerHomes?.at(-1)?.name !== nameOf(state)) continue;
-    if (!isMoving(bank) && !recentHomeOf(bank, state.duplicateWindow, time)) continue;
+    if (!isMoving(bank) && !recentHomeOf(bank, state.duplicateWindow, time) && !toHub?.ahead?.[index]) continue;
     const moves = isMoving(bank) ? bank.moves! : bank.moves! - 1;
     const known = state.links.departures[index];
     // It stays while the bank's later requests for funding wait here, or each of them would bring on a checkpoint.
@@ -181,8 +186,8 @@ function findDepartures(state: LinkedState, table: PendingTable, accounts: Accou
     // The new home knows nothing of this shard's own suspension.
     if (state.links.suspensions?.[index]) continue;
     if (table.sentBy(index, "holds") + table.sentBy(index, "waiting") > 0) continue;
-    debtors ??= findDebtors(state.links, accounts);
-    if (!debtors.has(index)) departures[index] = { moves, height, ...departingShare(state, bank.bic) };
+    // The bank's debts must leave with its departure, and they wait for the whole directory.
+    if (!toHub?.recovering) departures[index] = { moves, height, ...departingShare(state, bank.bic) };
   }
   // Shares are divided anew for each new object.
   return canonicalJson(departures) === canonicalJson(state.links.departures) ? state.links.departures : departures;

@@ -9,6 +9,8 @@ import { homeOf, isMoving, nameOf, recentHomeOf } from "../state/links/homes.ts"
 import { hubName } from "../state/links/peer.ts";
 import {
   findLink,
+  type Link,
+  type LostMove,
   maxLinkedAccounts,
   maxLinkedInstitutions,
   maxLinkedParties,
@@ -21,6 +23,7 @@ import {
 import { findInstitution } from "../state/lookup.ts";
 import { checkDirectory } from "./directory.ts";
 import { takeMovedShares } from "./moved-shares.ts";
+import { checkRecovered, lostMovesOf, recovered, recoveryWith } from "./recovery.ts";
 import { isUnused, retireLink } from "./retirement.ts";
 import { checkAdditions } from "./roster.ts";
 
@@ -52,9 +55,13 @@ function setLink(
     Object.assign(old, { unheard: assumeNothingLost ? undefined : true, lost: undefined });
   // A restored chain uses heights again, and keys that were trusted by mistake may have signed any height.
   const keepsKey = old.peer.members.some(({ blsKey }) => peer.members.some((member) => member.blsKey === blsKey));
-  const { height, departures } = old.peer.chainId === peer.chainId && keepsKey ? old : newLink(name, peer);
+  const isKnown = old.peer.chainId === peer.chainId && keepsKey;
+  const { height, departures } = isKnown ? old : newLink(name, peer);
   const outbox = { ...old.outbox, to: peer.chainId };
-  const next = withLink(links, { ...old, peer, height, departures, credit: { ...old.credit, ...credit }, outbox });
+  const recovery = assumeNothingLost && !links.shard ? recovered : !isKnown && recoveryWith(state);
+  const link = { ...old, ...recovery, peer, height, departures, credit: { ...old.credit, ...credit }, outbox };
+  // The whole directory of another hub shows which moves it has lost.
+  const next = withLink(isKnown ? links : { ...links, pages: undefined }, link);
   return next.all.length > maxLinks ? refuse(`a hub has at most ${maxLinks} links`) : grant({ ...state, links: next });
 }
 
@@ -68,22 +75,46 @@ function setHome(state: ChainState, { bics, home, moving }: SetHome, time: numbe
     const index = findInstitution(state, bic);
     const bank = institutions[index];
     if (!bank) return refuse(`${bic} is not on the chain`);
-    const moved = moving ? beginMove(state, bank, home, time) : finishMove(state, bank, index, home, time);
+    const moved = moving ? beginMove(state, bank, index, home, time) : finishMove(state, bank, index, home, time);
     if (typeof moved === "string") return refuse(`${bic} ${moved}`);
-    institutions[index] = { ...moved, moves: (bank.moves ?? 0) + 1 };
+    institutions[index] = { ...moved, moves: (moved.moves ?? 0) + 1 };
   }
   return grant(takeMovedShares(state, { ...state, institutions }));
 }
 
-function beginMove(state: ChainState, bank: InstitutionState, home: string, time: number): InstitutionState | string {
+function beginMove(state: ChainState, bank: InstitutionState, index: number, home: string, time: number) {
+  const lost = lostMovesOf(state.links, index, bank);
+  if (lost.length > 0) return repeatMove(state, bank, lost, home, time);
+  const unsure = checkRecovered(state);
+  if (unsure) return `cannot move, because ${unsure}`;
   const from = homeOf(bank);
   if (isMoving(bank)) return `is moving to ${from}: finish that move`;
   if (from === home) return `pays in ${home} already`;
   const recent = recentHomeOf(bank, state.duplicateWindow, time);
   if (recent) return `has left ${recent.name} too recently: it may move from ${new Date(recent.until).toISOString()}`;
-  const earlier = bank.formerHomes?.filter(({ name }) => name !== home) ?? [];
+  // The hub takes no debt from a shard for a bank whose home it is.
+  const target = findLink(state.links, home);
+  if (isDisputed(target, index) || (target?.recovering && bank.formerHomes?.some(({ name }) => name === home)))
+    return `may owe money in its former home ${home}, which the hub has yet to book`;
+  return leave(bank, from, home, time);
+}
+
+function leave(bank: InstitutionState, from: string, home: string, time: number): InstitutionState {
+  const earlier = bank.formerHomes?.filter(({ name }) => name !== home && name !== from) ?? [];
   return { ...bank, home, formerHomes: [...earlier, { name: from, leftAt: time, height: 0 }] };
 }
+
+/** Takes the first step of a move that a restore has lost. Governors choose among the reports, because a shard may lie. */
+function repeatMove(state: ChainState, bank: InstitutionState, lost: readonly LostMove[], home: string, time: number) {
+  const move = lost.find((each) => each.home === home && each.from !== home);
+  if (!move) return `has moved to ${lost[0]!.home}, as a shard reports: repeat that move first`;
+  if (!isHome(state, move.from)) return `has left ${move.from}, whose link has to be opened again`;
+  // If several moves were lost, the hub's last home for the bank is a former one too.
+  const before = homeOf(bank) === move.from ? bank : leave(bank, homeOf(bank), move.from, time);
+  return { ...leave(before, move.from, home, time), moves: move.moves - 1 };
+}
+
+const isDisputed = (link: Link | undefined, bank: number) => Object.values(link?.disputed ?? {}).includes(bank);
 
 function finishMove({ links }: ChainState, bank: InstitutionState, index: number, home: string, time: number) {
   const { formerHomes = [] } = bank;
@@ -91,6 +122,8 @@ function finishMove({ links }: ChainState, bank: InstitutionState, index: number
   if (!name || !isMoving(bank) || homeOf(bank) !== home) return `is not moving to ${home}`;
   const departure = (name === hubName ? links : findLink(links, name))?.departures?.[index];
   if (!departure || departure.moves !== bank.moves) return `may still pay in ${name}, which has not confirmed the move`;
+  if (isDisputed(findLink(links, name), index))
+    return `owes more in ${name} than its debit cap allowed: fund it, or raise that cap until the move has ended`;
   const { height, share: movedShare } = departure;
   return { ...bank, movedShare, formerHomes: formerHomes.with(-1, { name, leftAt: time, height }) };
 }
@@ -138,6 +171,7 @@ export function checkWithLinks(state: ChainState, action: Action): string {
   for (const { home } of action.kind === "add-institution" ? [action.institution] : added)
     if (home && !isHome(state, home)) return `there is no link ${home}`;
   if (action.kind !== "withdraw" && action.kind !== "relimit") return "";
+  if (action.kind === "withdraw" && state.links?.awaitsShards) return checkRecovered(state);
   const owner = state.institutions[findInstitution(state, action.institution)];
   if (!owner || homeOf(owner) === nameOf(state)) return "";
   if (action.kind === "withdraw")

@@ -443,7 +443,7 @@ describe("what only a shard knows", () => {
 });
 
 describe("limits", () => {
-  test("a debit cap below an overdraft tightens as that is paid off", () => {
+  test("a debit cap below an overdraft counts at once", () => {
     const linked = twoShards();
     const relimit = (debitCap: number) => {
       linked.govern("hub", { kind: "relimit", ...euro(0), debitCap });
@@ -559,27 +559,6 @@ describe("moves", () => {
   });
 });
 
-describe("moves and debit caps", () => {
-  test.each([
-    ["p", { kind: "relimit", ...euro(0), debitCap: 0 }, "insufficient-funds"],
-    ["hub", { kind: "fund", ...euro(0), amount: 40, reference: newReference() }, "settled"],
-  ] as const)("an overdraft in %s keeps the move open, so that no cap is granted twice", (from, remedy, result) => {
-    const linked = twoShards([from, "q"]);
-    linked.govern("hub", { kind: "relimit", ...euro(0), debitCap: 50 });
-    linked.relayAll();
-    expect(pay(linked, from, 0, 1, 140)).toBe("settled");
-    linked.govern("hub", move("q", true));
-    linked.relayAll();
-    expect(linked.govern("hub", move("q"))).toMatch(/has not confirmed/);
-    expect(linked.govern("hub", remedy)).toBe("");
-    linked.relayAll();
-    expect(linked.govern("hub", move("q"))).toBe("");
-    linked.relayAll();
-    expect(pay(linked, "q", 0, 1, 50)).toBe(result);
-    expect(moneyOf(linked, 0)).toBeGreaterThanOrEqual(-50);
-  });
-});
-
 describe("moves and restores", () => {
   test("an old home that is restored from before the move pays nothing until it has heard from the hub", () => {
     const linked = twoShards();
@@ -612,8 +591,9 @@ describe("moves and restores", () => {
     pay(linked, "q", 1, 0, 30);
     linked.relayAll();
     restore();
-    linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "hub", moving: true });
     for (const name of linked.shards) linked.relink(name);
+    linked.relayAll();
+    expect(linked.govern("hub", move("hub", true))).toBe("");
     linked.relayAll();
     expect(atHome(linked, ["hub", "q"])).toEqual([130, 70]);
     expect(linked.ledger("hub").state.links!.all.filter(({ withheld }) => withheld)).toEqual([]);
@@ -643,7 +623,7 @@ describe("restores", () => {
     restore();
     linked.relink("p");
     linked.relayAll();
-    expect(atHome(linked)).toEqual([100, 130]);
+    expect(atHome(linked)).toEqual([100, 100]);
     expect(pay(linked, "p", 0, 1, 30, { id: 1e9 })).toBe("settled");
     linked.relayAll();
     expect(atHome(linked)).toEqual([70, 130]);

@@ -5,6 +5,7 @@ import type { RetireLink } from "../state/governance/link-actions.ts";
 import { type Home, homeOf, isMoving, recentHomeOf } from "../state/links/homes.ts";
 import { findLink, type Link, type Links, withLink } from "../state/links/state.ts";
 import { decodeTotals } from "../state/links/totals.ts";
+import { recovered } from "./recovery.ts";
 
 /** Returns whether no money has crossed the link, and no bank has had its home there. Any chain may then take it over. */
 export const isUnused = ({ name, received, outbox }: Link, banks: readonly Home[]): boolean =>
@@ -16,7 +17,7 @@ export function retireLink(state: ChainState, { name, assumeNothingLost }: Retir
   const { links, institutions } = state;
   const link = findLink(links, name);
   if (!links || !link || link.retired) return refuse(`there is no link ${name}`);
-  if ((link.unheard || link.lost) && !assumeNothingLost)
+  if ((link.unheard || link.lost || (link.recovering && links.awaitsShards)) && !assumeNothingLost)
     return refuse(`the hub was restored, and ${name} may have what it has lost; only assumeNothingLost overrides this`);
   const obstacle = checkBanksLeft(state, name, time) || checkMoneyLeft(link);
   if (obstacle !== "") return refuse(obstacle);
@@ -26,7 +27,7 @@ export function retireLink(state: ChainState, { name, assumeNothingLost }: Retir
   }
   const departures = institutions.flatMap(({ formerHomes = [] }) => formerHomes.filter((home) => home.name === name));
   const paidUntil = departures.reduce((latest, { leftAt }) => Math.max(latest, leftAt), 0);
-  const retired = { ...link, retired: { paidUntil }, unheard: undefined, lost: undefined };
+  const retired = { ...link, ...recovered, retired: { paidUntil }, unheard: undefined, lost: undefined };
   return grant({ ...state, links: withLink(links, retired) });
 }
 

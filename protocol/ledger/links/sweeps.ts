@@ -1,8 +1,8 @@
-/** Moves money between accounts and the running totals of links. Amounts are minor units. */
+/** Moves money and debts between accounts and the running totals of links. Amounts are minor units. */
 import { type Accounts, maxBalance } from "../state/accounts/accounts.ts";
 import { currencyByNumber } from "../state/accounts/currencies.ts";
-import { homeOf, nameOf } from "../state/links/homes.ts";
-import type { Link, Links, Outbox } from "../state/links/state.ts";
+import { homeOf, isLeaving, nameOf } from "../state/links/homes.ts";
+import type { Link, Outbox } from "../state/links/state.ts";
 import { decodeTotals, encodeTotals, unwrapTotal } from "../state/links/totals.ts";
 import type { Sweep } from "../trees/chain-receipts.ts";
 import type { LinkedState } from "./adoption.ts";
@@ -10,7 +10,7 @@ import type { LinkedState } from "./adoption.ts";
 /** Books one block's sweeps against the outside, like funding. */
 export class SweepBook {
   readonly issued: Record<string, number>;
-  private readonly accounts: Accounts;
+  readonly accounts: Accounts;
   private readonly nets = new Map<number, number>();
 
   constructor({ issued }: LinkedState, accounts: Accounts) {
@@ -18,17 +18,24 @@ export class SweepBook {
     this.accounts = accounts;
   }
 
-  /** Credits an account, or debits it if the amount is negative. */
-  book(account: number, currency: string, amount: number): void {
-    this.accounts.columns.balance[account]! += amount;
-    this.accounts.touch(account);
-    this.issued[currency] = (this.issued[currency] ?? 0) + amount;
-    this.nets.set(account, (this.nets.get(account) ?? 0) + amount);
-  }
+  currencyOf = (account: number): string => currencyByNumber(this.accounts.columns.currency[account]!)!.code;
 
-  /** Returns the most that the account and its currency can still hold. */
-  roomOf(account: number, currency: string): number {
-    return maxBalance - Math.max(0, this.accounts.columns.balance[account]!, this.issued[currency] ?? 0);
+  /** Returns the balance without held money. */
+  freeOf = (account: number): number => this.accounts.columns.balance[account]! - this.accounts.columns.held[account]!;
+
+  /** Credits an account, or debits it if the amount is negative, as far as it and its currency have room. Returns that. */
+  book(account: number, wanted: number): number {
+    const { balance } = this.accounts.columns;
+    const currency = this.currencyOf(account);
+    const issued = this.issued[currency] ?? 0;
+    const sign = Math.sign(wanted);
+    const amount = sign * Math.min(sign * wanted, maxBalance - Math.max(0, sign * balance[account]!, sign * issued));
+    if (amount === 0) return 0;
+    balance[account]! += amount;
+    this.accounts.touch(account);
+    this.issued[currency] = issued + amount;
+    this.nets.set(account, (this.nets.get(account) ?? 0) + amount);
+    return amount;
   }
 
   /** Returns the receipts, ascending. Money that only passed through an account has none. */
@@ -37,98 +44,148 @@ export class SweepBook {
   }
 }
 
-const currencyAt = ({ columns }: Accounts, account: number) => currencyByNumber(columns.currency[account]!)!.code;
+/** Returns a sum of amounts that the state can hold. */
+const bounded = (sum: number) => Math.max(-maxBalance, Math.min(maxBalance, sum));
+
+/** Returns the accounts whose total differs from what this chain has booked, each with the difference. */
+function listDue(outbox: Outbox, received: BigInt64Array): Sweep[] {
+  // A shard speaks only for the accounts that it has in common with the hub. A restore may have lost the others.
+  const totals = decodeTotals(outbox.totals, received.length).fill(0n, outbox.accounts?.count ?? Infinity);
+  const due: Sweep[] = [];
+  for (let account = 0; account < received.length; account++)
+    if (totals[account] !== received[account])
+      due.push([account, Number(unwrapTotal(totals[account]! - received[account]!))]);
+  return due;
+}
 
 /**
- * Credits the amounts by which the peer's totals exceed what this chain has credited. A total below that is a restored
- * peer's, whose next sweeps make up the difference first. `isCapped`: the peer takes out no more than it was given.
+ * Books the hub's totals at a shard, whether they rose or fell. Without the whole directory an index may name another
+ * account than the hub means, so rises wait. Falls do not, because a bank must not start in its new home without its debt.
  */
-export function credit(book: SweepBook, accounts: Accounts, link: Link, outbox: Outbox, isCapped: boolean): Link {
-  const count = outbox.accounts?.count ?? accounts.count;
-  const totals = decodeTotals(outbox.totals);
-  const received = decodeTotals(link.received, accounts.count);
+export function followHub(book: SweepBook, link: Link, outbox: Outbox, isWhole: boolean): Link {
+  const received = decodeTotals(link.received, book.accounts.count);
+  let withheld: true | undefined;
+  for (const [account, due] of listDue(outbox, received)) {
+    if (due > 0 && !isWhole) continue;
+    const amount = book.book(account, due);
+    received[account]! += BigInt(amount);
+    if (amount !== due) withheld = true;
+  }
+  return { ...link, received: encodeTotals(received), withheld };
+}
+
+/**
+ * Books a shard's totals at the hub, as far as governance has allowed: the shard may be lying. `link`: as it was before
+ * this packet.
+ */
+export function followShard(book: SweepBook, state: LinkedState, link: Link, outbox: Outbox): Link {
+  const { institution, debitCap } = book.accounts.columns;
+  const received = decodeTotals(link.received, book.accounts.count);
   const given = { ...link.given };
   let withheld: true | undefined;
-  for (let account = 0; account < Math.min(count, totals.length); account++) {
-    if (totals[account] === received[account]) continue;
-    const due = Number(unwrapTotal(totals[account]! - received[account]!));
-    const currency = currencyAt(accounts, account);
-    const allowed = isCapped ? (given[currency] ?? 0) + (link.credit[currency] ?? 0) : due;
-    const amount = Math.min(due, allowed, book.roomOf(account, currency));
-    if (amount < due) withheld = true;
-    if (amount <= 0) continue;
-    book.book(account, currency, amount);
+  function take(account: number, due: number, allowed: number): number {
+    const amount = book.book(account, Math.sign(due) * Math.min(Math.abs(due), Math.max(0, allowed)));
     received[account]! += BigInt(amount);
-    if (isCapped) given[currency] = (given[currency] ?? 0) - amount;
+    given[book.currencyOf(account)] = bounded((given[book.currencyOf(account)] ?? 0) - amount);
+    if (amount !== due) withheld = true;
+    return Math.abs(amount);
   }
-  return { ...link, received: encodeTotals(received), given, withheld };
+  const dues = listDue(outbox, received);
+  const mayCharge = (account: number) =>
+    link.recovering || link.disputed?.[account] !== undefined || isLeaving(bankOf(account), link.name);
+  const bankOf = (account: number) => state.institutions[institution[account]!]!;
+  const charged = Object.fromEntries(Object.entries(link.charged ?? {}).filter(([account]) => mayCharge(+account)));
+  const disputed: Record<string, number> = {};
+  // Falls come first, because what they return to the shard may cover its rises.
+  for (const [account, due] of dues.filter(([, amount]) => amount < 0)) {
+    const bank = bankOf(account);
+    // The first packet of a restored chain takes back what its lost blocks had sent.
+    const undone = link.height === 0 ? everSent(received[account]!) : 0;
+    // The shard could have had this money anyway, because the bank is its own until the move ends.
+    const repaid = isLeaving(bank, link.name) ? Math.max(0, book.freeOf(account)) : 0;
+    const hasLeft = mayCharge(account) && bank.formerHomes?.some(({ name }) => name === link.name);
+    const deepest = Math.max(debitCap[account]!, link.caps?.[account] ?? 0) + (link.debts?.[account] ?? 0);
+    const overdraft = hasLeft ? Math.max(0, deepest - (charged[account] ?? 0)) : 0;
+    const taken = take(account, due, undone + repaid + overdraft);
+    if (taken > undone + repaid) charged[account] = bounded((charged[account] ?? 0) + taken - undone - repaid);
+    if (taken < -due && mayCharge(account)) disputed[account] = institution[account]!;
+  }
+  const credit = { ...link.credit };
+  // A debt that the hub has sent there is one bank's, and must not hold up the money of the shard's other banks.
+  for (const [account, debt] of Object.entries(link.debts ?? {}))
+    credit[book.currencyOf(+account)] = (credit[book.currencyOf(+account)] ?? 0) + debt;
+  for (const [account, due] of dues.filter(([, amount]) => amount > 0)) {
+    const currency = book.currencyOf(account);
+    take(account, due, (given[currency] ?? 0) + (credit[currency] ?? 0));
+  }
+  const bounds = { given, charged: unlessEmpty(charged), disputed: unlessEmpty(disputed) };
+  return { ...link, ...bounds, received: encodeTotals(received), withheld };
+}
+
+/** A total that is slightly below zero has carried debts. One that is far below has wrapped around. */
+const everSent = (total: bigint): number => (total < -maxBalance ? maxBalance : Math.max(0, Number(total)));
+
+const unlessEmpty = <T extends object>(record: T) => (Object.keys(record).length > 0 ? record : undefined);
+
+/**
+ * Sweeps the free money, overdrafts and debts of banks that pay elsewhere towards their homes: from a shard always through
+ * the hub.
+ */
+export function sweep(book: SweepBook, state: LinkedState): Link[] {
+  const { count, columns } = book.accounts;
+  const { shard, all } = state.links;
+  const byLink = new Map(all.map(({ name }) => [name, [] as number[]]));
+  // A shard with an old directory may take an arriving bank for a stranger, and the hub would refuse its debt.
+  const keepsDebts = shard && all[0]!.recovering;
+  const disputes = all.filter(({ disputed }) => disputed);
+  for (let account = 0; account < count; account++) {
+    const bank = state.institutions[columns.institution[account]!]!;
+    const free = book.freeOf(account);
+    if (free === 0 || homeOf(bank) === nameOf(state)) continue;
+    const repays = disputes.some(({ name, disputed }) => account in disputed! && isLeaving(bank, name));
+    if (!(free < 0 ? keepsDebts : repays)) byLink.get(shard ?? homeOf(bank))?.push(account);
+  }
+  return all.map((link) => {
+    const swept = byLink.get(link.name)!;
+    if (swept.length === 0) return link;
+    const totals = decodeTotals(link.outbox.totals, count);
+    const [given, debts] = [{ ...link.given }, { ...link.debts }];
+    for (const account of swept) {
+      const amount = -book.book(account, -book.freeOf(account));
+      totals[account]! += BigInt(amount);
+      if (shard) continue;
+      given[book.currencyOf(account)] = bounded((given[book.currencyOf(account)] ?? 0) + amount);
+      const debt = bounded((debts[account] ?? 0) - amount);
+      if (debt > 0) debts[account] = debt;
+      else delete debts[account];
+    }
+    return { ...link, given, debts: unlessEmpty(debts), outbox: { ...link.outbox, totals: encodeTotals(totals) } };
+  });
 }
 
 /**
- * Takes back, as far as it is free, what a shard has credited beyond a restored hub's totals to banks that have left.
- * No later sweep would make up that difference, and the hub sends the same money to their new homes.
+ * Raises a link's credit and caps to its banks' debit caps. They never fall by themselves, because an overdraft outlasts a
+ * lower cap.
  */
-export function takeBack(book: SweepBook, accounts: Accounts, state: LinkedState, link: Link, outbox: Outbox): Link {
-  const { institution, balance, held } = accounts.columns;
-  const totals = decodeTotals(outbox.totals, accounts.count);
-  const received = decodeTotals(link.received, accounts.count);
-  for (let account = 0; account < accounts.count; account++) {
-    if (totals[account] === received[account]) continue;
-    if (homeOf(state.institutions[institution[account]!]!) === nameOf(state)) continue;
-    const excess = Number(unwrapTotal(received[account]! - totals[account]!));
-    const amount = Math.min(excess, balance[account]! - held[account]!);
-    if (amount <= 0) continue;
-    book.book(account, currencyAt(accounts, account), -amount);
-    received[account]! -= BigInt(amount);
-  }
-  return { ...link, received: encodeTotals(received) };
-}
-
-/** Sweeps the free money of banks that pay elsewhere towards their homes: from a shard always through the hub. */
-export function sweep(book: SweepBook, accounts: Accounts, state: LinkedState): Link[] {
-  const { institution, balance, held } = accounts.columns;
-  const { shard, all } = state.links;
-  const byLink = new Map(all.map(({ name }) => [name, [] as number[]]));
-  for (let account = 0; account < accounts.count; account++) {
-    const home = homeOf(state.institutions[institution[account]!]!);
-    if (home !== nameOf(state) && balance[account]! > held[account]!) byLink.get(shard ?? home)?.push(account);
-  }
-  return all.map((link) => {
-    const funded = byLink.get(link.name)!;
-    if (funded.length === 0) return link;
-    const totals = decodeTotals(link.outbox.totals, accounts.count);
-    const given = { ...link.given };
-    for (const account of funded) {
-      const currency = currencyAt(accounts, account);
-      const amount = balance[account]! - held[account]!;
-      book.book(account, currency, -amount);
-      totals[account]! += BigInt(amount);
-      if (!shard) given[currency] = Math.min(maxBalance, (given[currency] ?? 0) + amount);
-    }
-    return { ...link, given, outbox: { ...link.outbox, totals: encodeTotals(totals) } };
-  });
-}
-
-/** Returns the banks that would get a debit cap twice by moving: an overdraft stays here, and the new home grants the cap. */
-export function findDebtors({ caps }: Links, accounts: Accounts): Set<number> {
-  const { institution, balance, debitCap } = accounts.columns;
-  const debtors = new Set<number>();
-  for (let account = 0; account < accounts.count; account++)
-    if (balance[account]! < 0 && (caps?.[account] ?? debitCap[account]!) > 0) debtors.add(institution[account]!);
-  return debtors;
-}
-
-/** Raises a link's credit to its banks' debit caps. It never falls by itself: an overdraft outlasts a move or a lower cap. */
 export function coverDebitCaps({ links, institutions }: LinkedState, accounts: Accounts): Link[] {
-  const { institution, debitCap } = accounts.columns;
-  const caps = new Map(links.all.map(({ name }) => [name, {} as Record<string, number>]));
-  for (let account = 0; account < accounts.count; account++) {
-    const sums = debitCap[account]! > 0 && caps.get(homeOf(institutions[institution[account]!]!));
-    const currency = currencyAt(accounts, account);
-    if (sums) sums[currency] = Math.min(maxBalance, (sums[currency] ?? 0) + debitCap[account]!);
-  }
+  const { institution, debitCap, currency: number } = accounts.columns;
+  const capped = Array.from({ length: accounts.count }, (_, account) => account).filter((at) => debitCap[at]! > 0);
+  const byHome = Map.groupBy(capped, (account) => homeOf(institutions[institution[account]!]!));
   return links.all.map((link) => {
-    const raised = Object.entries(caps.get(link.name)!).filter(([currency, sum]) => sum > (link.credit[currency] ?? 0));
-    return raised.length > 0 ? { ...link, credit: { ...link.credit, ...Object.fromEntries(raised) } } : link;
+    const sums: Record<string, number> = {};
+    const caps: Record<string, number> = {};
+    for (const account of byHome.get(link.name) ?? []) {
+      const currency = currencyByNumber(number[account]!)!.code;
+      sums[currency] = bounded((sums[currency] ?? 0) + debitCap[account]!);
+      caps[account] = debitCap[account]!;
+    }
+    const raised = { credit: raise(link.credit, sums)!, caps: raise(link.caps, caps) };
+    return raised.credit === link.credit && raised.caps === link.caps ? link : { ...link, ...raised };
   });
+}
+
+/** Returns the same object if no amount is higher. */
+function raise(amounts: Record<string, number> | undefined, least: Record<string, number>) {
+  const higher = Object.entries(least).filter(([key, amount]) => amount > (amounts?.[key] ?? 0));
+  return higher.length > 0 ? { ...amounts, ...Object.fromEntries(higher) } : amounts;
 }

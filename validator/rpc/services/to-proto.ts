@@ -203,7 +203,7 @@ export function accountsMessage(states: AccountStates): MessageInitShape<typeof 
     time: BigInt(time),
     accounts: accounts.map((account) => ({
       ...account,
-      available: account.balance + account.debitCap - account.held,
+      available: atLeastZero(account.balance + account.debitCap - account.held),
     })),
   };
 }
@@ -304,3 +304,6 @@ export function policiesDigestOf({ institutions }: Directory): Uint8Array {
     policiesDigests.set(institutions, hash("sha256", institutions.map(({ policy }) => policy).join("\n"), "buffer"));
   return policiesDigests.get(institutions)!;
 }
+
+/** On a linked chain a debt can exceed the debit cap. */
+const atLeastZero = (amount: bigint) => (amount > 0n ? amount : 0n);

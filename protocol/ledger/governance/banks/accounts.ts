@@ -51,7 +51,7 @@ export function changeAccount(
   const moved = action.kind === "fund" ? action.amount : -action.amount;
   const balance = (accounts.columns.balance[index] ?? 0) + moved;
   if (balance > maxBalance) return refuse("the balance would not fit");
-  if (unreserved(accounts, index) + moved < -(accounts.columns.debitCap[index] ?? 0))
+  if (moved < 0 && unreserved(accounts, index) + moved < -(accounts.columns.debitCap[index] ?? 0))
     return refuse("the balance would fall below its debit cap");
   const next = adjustIssued(state, currency, moved);
   if (!next) return refuse("the money in this currency would not fit");
@@ -88,7 +88,9 @@ function relimit(
   action: ActionOf<"relimit">,
   today: number,
 ): ActionResult {
-  if (action.debitCap !== undefined && unreserved(accounts, index) < -action.debitCap)
+  // On a linked chain a debt can exceed the cap, which may then still be raised.
+  const isLowered = action.debitCap !== undefined && action.debitCap < accounts.columns.debitCap[index]!;
+  if (isLowered && unreserved(accounts, index) < -action.debitCap!)
     return refuse("the balance is already below the new debit cap");
   if (action.exemptToday) {
     const { day, dayTotal, dayDelegated } = accounts.fields(index);

@@ -27,6 +27,10 @@ export const homeOf = ({ home }: Home): string => home ?? hubName;
 
 export const isMoving = ({ moves = 0 }: Home): boolean => moves % 2 === 1;
 
+/** Returns whether the bank is moving out of the chain of that name. */
+export const isLeaving = (bank: Home, name: string): boolean =>
+  isMoving(bank) && bank.formerHomes?.at(-1)?.name === name;
+
 export const paysOn = (chain: Chain, bank: Home): boolean => homeOf(bank) === nameOf(chain) && !isMoving(bank);
 
 /**

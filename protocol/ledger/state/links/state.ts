@@ -30,6 +30,17 @@ const departures = z
   .refine((banks) => Object.keys(banks).length <= maxLinkedInstitutions);
 export type Departures = z.output<typeof departures>;
 
+/** The first step of a bank's newest move, which a shard knows and its hub does not: the bank's `moves` after it. */
+const lostMove = z.strictObject({
+  moves: z.int32().refine((moves) => moves % 2 === 1),
+  home: homeNameSchema,
+  from: homeNameSchema,
+});
+export type LostMove = z.output<typeof lostMove>;
+/** By the bank's index. */
+const lostMoves = z.record(index, lostMove).refine((banks) => Object.keys(banks).length <= maxLinkedInstitutions);
+export type LostMoves = z.output<typeof lostMoves>;
+
 export const governorsSchema = z.strictObject({
   threshold: z.int().min(1),
   keys: z.array(hashSchema),
@@ -58,7 +69,7 @@ export const outboxSchema = z.strictObject({
   name: shardNameSchema,
   /** The receiver's chain id. */
   to: hashSchema,
-  /** Money ever sent. */
+  /** Money ever sent, minus debts. */
   totals,
   /** From the hub: the hash of its directory's index. */
   directory: hashSchema.optional(),
@@ -69,6 +80,10 @@ export const outboxSchema = z.strictObject({
   accounts: rosterPart.optional(),
   lost: lost.optional(),
   departures: departures.optional(),
+  /** From a shard that has the whole directory of this hub. */
+  ahead: lostMoves.optional(),
+  /** From the hub: its directory has every bank's newest home, and its totals what the receiver's restore undid. */
+  heard: z.literal(true).optional(),
 });
 export type Outbox = z.output<typeof outboxSchema>;
 
@@ -79,12 +94,23 @@ const linkSchema = z.strictObject({
   /** Height of the peer's state in the newest packet taken, and that packet's time in ms; 0 before the first. */
   height: count,
   time: count,
-  /** Money ever credited. */
+  /** What this chain has booked of the peer's totals. */
   received: totals,
   /** At the hub, by currency: money sent minus money credited, and how far that may fall below zero. */
   given: z.record(currency, z.int()),
   credit: z.record(currency, count),
-  /** Present if the newest packet asked for more than was credited. */
+  /** At the hub, by account: the largest debit cap in that shard, and debts that were sent there and not made up since. */
+  caps: z.record(index, count).optional(),
+  debts: z.record(index, count).optional(),
+  /** At the hub, by account: how much of those two the shard has reported as owed, in the present move or recovery. */
+  charged: z.record(index, count).optional(),
+  /** At the hub: accounts for which the shard reports a larger debt than that, each with its bank's index. */
+  disputed: z.record(index, count).optional(),
+  /** Present while a shard lacks the hub's whole directory, or the hub may lack moves that the shard knows. */
+  recovering: z.literal(true).optional(),
+  /** Those moves. The hub has them from the shard's report, and only while the link recovers. */
+  ahead: lostMoves.optional(),
+  /** Present if the newest packet asked for more than was booked. */
   withheld: z.literal(true).optional(),
   /** As of the newest packet. */
   departures: departures.optional(),
@@ -115,8 +141,6 @@ export const linksSchema = z.strictObject({
   pages: z.array(hashSchema).optional(),
   /** At a shard whose restored hub lacks some of its banks or accounts: how many both have. */
   shared: rosterSize.optional(),
-  /** Debit caps, by account, that the hub has lowered below an overdraft. They tighten as it is paid off. */
-  caps: z.record(index, count).optional(),
   /** The hub's new governors, who take over when the epoch closes. */
   governors: governorsSchema.optional(),
   /** At a shard: the hub's block time, in ms, of the newest packet after which the directory was whole. */
@@ -125,12 +149,14 @@ export const linksSchema = z.strictObject({
   suspensions: z.record(index, z.strictObject({ byHub: z.boolean() })).optional(),
   /** Present after a restore, until the hub has said which banks still pay here. */
   awaitsHub: z.literal(true).optional(),
+  /** Present after a restore of the hub, until no link recovers. */
+  awaitsShards: z.literal(true).optional(),
 });
 export type Links = z.output<typeof linksSchema>;
 
 export function newLink(name: string, peer: Peer): Link {
   const outbox = { name, to: peer.chainId, totals: "" };
-  return { name, peer, height: 0, time: 0, received: "", given: {}, credit: {}, outbox };
+  return { name, peer, height: 0, time: 0, received: "", given: {}, credit: {}, recovering: true, outbox };
 }
 
 export const noLinks: Links = { all: [], swept: "", sweptAt: 0, departures: {} };
@@ -145,10 +171,17 @@ export const linksOfShard = ({ name, hub }: Shard): Links => ({
  * A restored shard reads the whole directory again, because a correction may have changed its copy. A restored hub has
  * to hear from each shard what it has lost.
  */
-export const restoredLinks = (links: Links): Links =>
-  links.shard
-    ? { ...links, awaitsHub: true, pages: undefined, governors: undefined }
-    : { ...links, all: links.all.map((link) => (link.retired ? link : { ...link, unheard: true, lost: undefined })) };
+export function restoredLinks(links: Links): Links {
+  const all = links.all.map((link): Link => {
+    if (link.retired) return link;
+    const outbox = { ...link.outbox, ahead: undefined, heard: undefined };
+    const atHub = !links.shard && ({ unheard: true, lost: undefined, ahead: undefined } as const);
+    return { ...link, ...atHub, recovering: true, outbox };
+  });
+  return links.shard
+    ? { ...links, all, awaitsHub: true, pages: undefined, governors: undefined }
+    : { ...links, all, awaitsShards: true };
+}
 
 /** Returns the links that are not retired. */
 export const openLinks = (links: Links | undefined): Link[] => links?.all.filter(({ retired }) => !retired) ?? [];

@@ -1,5 +1,5 @@
 /**
- * Running totals of minor units, by account. They only grow, so they count modulo 2^64, and only differences between
+ * Running totals of minor units, by account. They grow for ever, so they count modulo 2^64, and only differences between
  * them mean anything. The state has them as base64 of little-endian words, without a limit on their age.
  */
 

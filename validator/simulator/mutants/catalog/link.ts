@@ -3,6 +3,7 @@ import type { Mutant } from "../types.ts";
 
 const folder = "protocol/ledger/links";
 const file = "protocol/ledger/links/links.test.ts";
+const debts = "protocol/ledger/links/debts.test.ts";
 
 export const linkMutants: readonly Mutant[] = [
   {
@@ -12,21 +13,21 @@ export const linkMutants: readonly Mutant[] = [
     test: { file, title: "pays nothing until it has heard from the hub" },
   },
   {
-    name: "links: a bank leaves with a lost hub's money",
-    breaks: "a restore and a move create no money",
-    edits: [{ file: `${folder}/execution.ts`, search: "directory?.isWhole ? takeBack", replace: "false ? takeBack" }],
-    test: { file, title: "is not credited again to a bank that moves" },
-  },
-  {
     name: "links: a bank departs with a hold",
     breaks: "the old home has all verdicts when a move ends",
     edits: [{ file: `${folder}/execution.ts`, search: 'table.sentBy(index, "holds") + ', replace: "" }],
     test: { file, title: "a hold keeps the move open" },
   },
   {
-    name: "links: a bank departs with an overdraft",
+    name: "links: an overdraft stays behind",
     breaks: "a bank owes no more than its debit cap",
-    edits: [{ file: `${folder}/execution.ts`, search: "if (!debtors.has(index)) ", replace: "" }],
-    test: { file, title: "so that no cap is granted twice" },
+    edits: [{ file: `${folder}/sweeps.ts`, search: "free === 0 ||", replace: "free <= 0 ||" }],
+    test: { file: debts, title: "follows its bank, so funding repays it" },
+  },
+  {
+    name: "links: the hub believes every debt",
+    breaks: "a shard cannot take the money of other shards' banks",
+    edits: [{ file: `${folder}/sweeps.ts`, search: "undone + repaid + overdraft)", replace: "-due)" }],
+    test: { file: debts, title: "cannot take back what it has paid" },
   },
 ];

@@ -1,0 +1,65 @@
+/**
+ * What linked chains tell each other after a restore, before the restored one pays again. A shard reports the moves that
+ * its hub lacks, and the hub answers once it has them all. Otherwise a bank could pay in two homes.
+ */
+import type { ChainState } from "../state/chain-state.ts";
+import { type Home, homeOf, isMoving } from "../state/links/homes.ts";
+import type { Link, Links, LostMove, LostMoves } from "../state/links/state.ts";
+import type { LinkedState } from "./adoption.ts";
+
+/** Returns the moves with the bank's newest one if a shard's row for it is ahead of the hub's, and otherwise without. */
+export function noteMove(ahead: LostMoves | undefined, index: number, own: Home | undefined, theirs: Home = {}) {
+  if (!own?.moves || own.moves <= (theirs.moves ?? 0)) {
+    if (ahead?.[index] === undefined) return ahead;
+    const { [index]: _, ...others } = ahead;
+    return others;
+  }
+  const moves = isMoving(own) ? own.moves : own.moves - 1;
+  return { ...ahead, [index]: { moves, home: homeOf(own), from: own.formerHomes!.at(-1)!.name } };
+}
+
+/** Returns the fields of a link that names another chain than before, which may have lost anything. */
+export function recoveryWith({ institutions, links }: ChainState): Partial<Link> {
+  // A restored hub may lack whole banks, so each move counts as lost until the hub's directory has it.
+  const ahead = links?.shard
+    ? institutions.reduce<LostMoves | undefined>((moves, bank, index) => noteMove(moves, index, bank), undefined)
+    : undefined;
+  return { recovering: true, ahead, charged: undefined };
+}
+
+/** The fields of a link for which the hub no longer waits. */
+export const recovered: Partial<Link> = { recovering: undefined, ahead: undefined };
+
+/** Returns the moves that a shard has reported, by the bank's index, and whose first step the hub has yet to repeat. */
+export const listLostMoves = ({ ahead = {} }: Pick<Link, "ahead">, banks: readonly Home[]): [number, LostMove][] =>
+  Object.entries(ahead).flatMap(([index, move]) => (move.moves > (banks[+index]?.moves ?? 0) ? [[+index, move]] : []));
+
+/** Returns the lost moves of one bank, the newest first. */
+export const lostMovesOf = (links: Links | undefined, index: number, bank: Home): LostMove[] =>
+  (links?.all ?? [])
+    .flatMap(({ ahead }) => ahead?.[index] ?? [])
+    .filter(({ moves }) => moves > (bank.moves ?? 0))
+    .sort((a, b) => b.moves - a.moves);
+
+/** At the hub: ends the recovery of each link whose shard is known not to be ahead, and its own with the last. */
+export function endRecoveries(state: LinkedState): LinkedState {
+  const { links, institutions } = state;
+  const all = links.all.map((link) =>
+    link.ahead && listLostMoves(link, institutions).length === 0 ? { ...link, ...recovered } : link,
+  );
+  const awaitsShards = all.some(({ recovering }) => recovering) ? links.awaitsShards : undefined;
+  return { ...state, links: { ...links, all, awaitsShards } };
+}
+
+/** Returns what a sweep tells the other end about recovery. The same outbox has the debts that go with it. */
+export const reportRecovery = ({ shard, awaitsShards }: Links, { recovering, ahead = {} }: Link) =>
+  shard
+    ? { ahead: recovering ? undefined : ahead }
+    : { heard: recovering || awaitsShards ? undefined : (true as const) };
+
+/** Returns why a restored hub cannot yet tell where banks pay; "" if it can. */
+export function checkRecovered({ links }: ChainState): string {
+  if (!links?.awaitsShards) return "";
+  const names = links.all.flatMap(({ name, recovering }) => (recovering ? name : [])).join(", ");
+  return `the restored hub waits for ${names}: renew the links, and repeat the moves that it has lost`;
+}

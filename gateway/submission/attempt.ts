@@ -191,7 +191,7 @@ export function senderOf(
   if (directory === undefined) return unavailable("the chain's directory is not known yet");
   if (institution === undefined) return unavailable("the institution is not in the chain's directory yet");
   if (directory.awaitsHub)
-    return unavailable("the institution's shard waits for its hub: repeat the request later, unchanged");
+    return unavailable("the institution's home waits for a linked chain: repeat the request later, unchanged");
   if (!isAway(directory, institution) || (file && asksForFunding(directory, institution, file.parsed)))
     return {
       options,

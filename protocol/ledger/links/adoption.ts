@@ -16,8 +16,8 @@ import { type Links, maxLinkedAccounts, maxLinkedInstitutions, withLink } from "
 import { findInstitution } from "../state/lookup.ts";
 import { accountRowOf, ownerOf, type Page } from "./directory.ts";
 import { takeMovedShares } from "./moved-shares.ts";
-import { keepOwnSuspensions } from "./suspensions.ts";
 import { noteMove } from "./recovery.ts";
+import { keepOwnSuspensions } from "./suspensions.ts";
 
 export type LinkedState = ChainState & { readonly links: Links };
 type PageOf<Kind> = Extract<Page, { kind: Kind }>;

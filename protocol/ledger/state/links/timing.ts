@@ -16,9 +16,13 @@ export const relayRoundMs = 500;
 /** It outlasts a weekend without the hub, and is well within the trusting period, so that the link resumes by itself. */
 export const maxDirectoryAgeMs = 72 * 3_600_000;
 
-/** Returns whether a shard takes no payments at this block time, because its directory is too old or from a checkpoint. */
+/**
+ * Returns whether a shard takes no payments at this block time, because its directory is too old or from a checkpoint.
+ * A restored hub's directory is from a checkpoint too, until its shards have confirmed it.
+ */
 export const waitsForHub = (links: Links | undefined, time: number): boolean =>
-  links?.shard !== undefined && (links.awaitsHub === true || time > (links.directoryAt ?? 0) + maxDirectoryAgeMs);
+  links?.awaitsShards === true ||
+  (links?.shard !== undefined && (links.awaitsHub === true || time > (links.directoryAt ?? 0) + maxDirectoryAgeMs));
 
 /** Returns the block time from which links need a block. `time`: the newest block's. */
 export function nextSweep(links: Links | undefined, time: number): number {

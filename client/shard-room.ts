@@ -4,6 +4,8 @@
 const PLACE_LENGTH = 29;
 /** Of all places without their lanes. It fits the 8 KiB that proxies allow a URL, and with all lanes our 16 KiB. */
 export const MAX_PLACES_LENGTH = 7_000;
+/** On a webhooks' Lease: a JSON object with a record for each cursor, whose name begins with its bank's BIC and `/`. */
+export const CURSORS_ANNOTATION = "validatorswarm.io/webhook-cursors";
 /** A Lease's annotations may have 256 KiB. */
 export const MAX_ANNOTATION_LENGTH = 240_000;
 /** Most characters that `encodeRecords` needs for a record, without its shard's name. */
@@ -29,6 +31,6 @@ export function checkRoomForShards(
   if (lengthWith(PLACE_LENGTH, names) > MAX_PLACES_LENGTH)
     return `shards: a feed's cursor has ${MAX_PLACES_LENGTH} characters, and each shard takes ${PLACE_LENGTH} and its name. Use fewer shards or shorter names.`;
   if (leased.filter(({ webhook }) => webhook?.url).length > maxWebhooks(names))
-    return `institutions: with these shards, one Lease holds the cursors of ${maxWebhooks(names)} webhooks. Serve the other banks from other gateways.`;
+    return `institutions: with these shards, one Lease holds the cursors of ${maxWebhooks(names)} webhooks. Serve the other banks from another group of gateways.`;
   return undefined;
 }

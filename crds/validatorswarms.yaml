@@ -2897,7 +2897,7 @@ spec:
                   default: {}
                   properties:
                     replicas:
-                      description: "Number of gateways. With a single one banks cannot submit while it is evicted or its node fails. Default: `2`."
+                      description: "Number of the default gateways, which serve the banks that are in no group. With a single one banks cannot submit while it is evicted or its node fails. Default: `2`."
                       type: integer
                       format: int32
                       minimum: 0
@@ -2914,6 +2914,97 @@ spec:
                       format: int32
                       minimum: 1024
                       maximum: 65535
+                    groups:
+                      description: Further sets of gateways, each with the keys and payments of only those `institutions` that name it (docs/operations/gateway-groups.md). Together they have at most 1000 replicas.
+                      type: array
+                      maxItems: 100
+                      items:
+                        type: object
+                        required:
+                          - name
+                        properties:
+                          name:
+                            description: Its Deployment and Service are named `<swarm>-gateway-<name>`. Neither `default` nor `green`.
+                            type: string
+                            maxLength: 14
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z][a-z0-9]{0,13}$')
+                                message: Must be at most 14 lower-case letters and digits, and start with a letter.
+                          replicas:
+                            description: "Number of its gateways. None runs while the group has no bank. Default: `2`."
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 50
+                          service:
+                            description: How the group's banks reach it, on the ports 8443 and 8444.
+                            type: object
+                            properties:
+                              type:
+                                description: "Type of the group's Service. Default: `ClusterIP`."
+                                type: string
+                                enum:
+                                  - ClusterIP
+                                  - NodePort
+                                  - LoadBalancer
+                              annotations:
+                                description: Annotations of the Service.
+                                type: object
+                                maxProperties: 32
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 16384
+                              loadBalancerSourceRanges:
+                                description: "Networks from which the load balancer accepts connections, if its provider supports that. Only with LoadBalancer. Default: every address."
+                                type: array
+                                minItems: 1
+                                maxItems: 128
+                                items:
+                                  type: string
+                                  maxLength: 43
+                                  x-kubernetes-validations:
+                                    - rule: self.matches('^[0-9a-f.:]+[/][0-9]+$') && isCIDR(self) && cidr(self) == cidr(self).masked()
+                                      message: Must be the first address of a network with its prefix length, such as 192.0.2.0/24 or 2001:db8::/32.
+                                x-kubernetes-list-type: set
+                              loadBalancerClass:
+                                description: "Which controller provides the load balancer. Only with LoadBalancer. An existing load balancer keeps its class until you delete its Service. Default: the cluster's own."
+                                type: string
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*[/])?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$')
+                                    message: Must be the name of a class, such as service.k8s.aws/nlb.
+                              externalTrafficPolicy:
+                                description: "Local: only nodes with a pod of the Service take connections from outside, and the pod sees the client's address. Not with ClusterIP. Default: Cluster."
+                                type: string
+                                enum:
+                                  - Cluster
+                                  - Local
+                            x-kubernetes-validations:
+                              - rule: "!has(self.loadBalancerSourceRanges) || self.?type.orValue('') == 'LoadBalancer'"
+                                message: Only a load balancer has this. Set type to LoadBalancer, or remove it.
+                                fieldPath: .loadBalancerSourceRanges
+                              - rule: "!has(self.loadBalancerClass) || self.?type.orValue('') == 'LoadBalancer'"
+                                message: Only a load balancer has this. Set type to LoadBalancer, or remove it.
+                                fieldPath: .loadBalancerClass
+                              - rule: "!has(self.externalTrafficPolicy) || self.?type.orValue('ClusterIP') != 'ClusterIP'"
+                                message: A ClusterIP Service gets no traffic from outside. Set type to LoadBalancer or NodePort, or remove it.
+                                fieldPath: .externalTrafficPolicy
+                          tls:
+                            description: "Certificate that the group presents to its banks. Default: its own, from `spec.tls`."
+                            type: object
+                            required:
+                              - secretName
+                            properties:
+                              secretName:
+                                description: Secret of type kubernetes.io/tls.
+                                type: string
+                                maxLength: 253
+                                x-kubernetes-validations:
+                                  - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                                    message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
                     netting:
                       description: Runs the netting writer of the institutions that are in a netting group, as the StatefulSet `<swarm>-writer`. Their payments then depend on that pod.
                       type: object
@@ -2995,7 +3086,7 @@ spec:
                           message: A ClusterIP Service gets no traffic from outside. Set type to LoadBalancer or NodePort, or remove it.
                           fieldPath: .externalTrafficPolicy
                     institutions:
-                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook. Once the chain runs, a change of these or of `signedHeaders` applies only when the bank's controls permit it (docs/operations/controls.md)."
+                      description: "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it a group, another residency zone, screening or a webhook. Once the chain runs, a change of these or of `signedHeaders` applies only when the bank's controls permit it (docs/operations/controls.md)."
                       type: array
                       default: []
                       maxItems: 500
@@ -3018,6 +3109,13 @@ spec:
                             x-kubernetes-validations:
                               - rule: self.matches('^[A-Z][A-Z0-9-]{0,31}$')
                                 message: Must be upper-case, such as EU.
+                          group:
+                            description: "Name of the entry in `gateway.groups` whose gateways serve the institution. Default: the default gateways."
+                            type: string
+                            maxLength: 14
+                            x-kubernetes-validations:
+                              - rule: self.matches('^[a-z][a-z0-9]{0,13}$')
+                                message: Must be at most 14 lower-case letters and digits, and start with a letter.
                           profile:
                             description: "Scheme whose forms the institution's reports and deliveries have, the same at all its gateways. Default: plain ISO 20022."
                             type: string
@@ -3328,7 +3426,7 @@ spec:
                                     x-kubernetes-list-type: atomic
                           x-kubernetes-list-type: atomic
                     podTemplate:
-                      description: Pods of the gateways and the netting writer. By default gateways are spread over zones and nodes, where possible. With webhooks their account is `<swarm>-webhooks`, and they take no sidecars.
+                      description: Pods of all gateways and the netting writer. By default gateways are spread over zones and nodes, where possible. With webhooks their account is `<swarm>-webhooks`, or `<swarm>-webhooks-<group>`, and they take no sidecars.
                       type: object
                       properties:
                         labels:
@@ -4195,6 +4293,19 @@ spec:
                 - rule: "!has(self.links) || (!has(self.site))"
                   message: A shard runs in its hub's cluster alone. Remove site or links.
                   fieldPath: .site
+                - rule: "!has(self.gateway.groups) || self.gateway.groups.all(g, g.name != 'default' && g.name != 'green')"
+                  message: The names default and green stand for other gateways of the swarm. Choose another.
+                  fieldPath: .gateway.groups
+                - rule: "!has(self.gateway.groups) || self.gateway.groups.map(g, has(g.replicas) ? g.replicas : 2).sum() <= 1000"
+                  message: Validators have room for 1000 gateways in all groups together. Lower their replicas.
+                  fieldPath: .gateway.groups
+                - rule: "!has(self.gateway.groups) || !has(self.links)"
+                  message: The hub's gateways serve a shard. Move the groups to the hub.
+                  fieldPath: .gateway.groups
+                - rule: size(self.gateway.institutions.filter(i, has(i.group) && !(has(self.gateway.groups) && self.gateway.groups.exists(g, g.name == i.group)))) == 0
+                  message: An institution names a group that gateway.groups lacks. Add the group, or correct its name.
+                  messageExpression: self.gateway.institutions.filter(i, has(i.group) && !(has(self.gateway.groups) && self.gateway.groups.exists(g, g.name == i.group))).map(i, '%s names the group %s, which gateway.groups lacks. Add the group, or correct its name.'.format([i.bic, i.group]))[0]
+                  fieldPath: .gateway.institutions
                 - rule: has(self.archive) || !has(oldSelf.archive)
                   message: "This cannot be removed: validators keep their blocks until they are archived. Name another destination."
                   reason: FieldValueForbidden
@@ -4235,7 +4346,7 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 conditions:
-                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. It stays true while the operator restarts a seat or hands it over. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. Absent while it holds. PlacementSatisfied: The current validator set satisfies `placement`. Absent while it holds. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. Absent while there is none. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. Absent while it holds. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. Absent while it holds. GatewaysAvailable: A gateway accepts payments, and no bank's controls forbid it to. The message says why others, or the netting writer, do not, and for which banks nobody can call. Absent while all is well. ArchiversRunning: Every archiver's pod is ready, and reaches its stores. Linked: At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. The reason `AwaitsHub` means that a shard takes no payments. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. HistoryKept: Present, and false, when the swarm has no `archive`. The message says what it will forget. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs. Absent while it holds."
+                  description: "Ready: Every desired seat is voting, and a gateway accepts payments. It stays true while the operator restarts a seat or hands it over. Absent in hibernation. Reconciling: What the spec asks for does not run yet, and the operator works on it. Stalled: What the spec asks for cannot run until a person acts. Absent otherwise. GenesisMatches: Present, and false, when the chain did not start from the spec's `genesis`. ValidatorsRunning: Every seat votes, and every validator's pod runs, those of greens and canaries too. Absent while it holds. PlacementSatisfied: The current validator set satisfies `placement`. Absent while it holds. QuorumAvailable: Enough voting power is seen voting to form a quorum. RolloutHealthy: No rollout is halted or rolled back. Absent while there is none. EvictionAllowed: A seat's pod may be evicted now, for example by `kubectl drain`. Absent while it holds. ZonesAvailable: More than two thirds of each residency zone's power votes, so its payments can settle. Absent while it holds. GatewaysAvailable: A gateway of each group accepts payments, and no bank's controls forbid it to. The message says why others, or the netting writer, do not, and for which banks nobody can call. Absent while all is well. ArchiversRunning: Every archiver's pod is ready, and reaches its stores. Linked: At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. The reason `AwaitsHub` means that a shard takes no payments. AuditSealed: Present, and false, when `audit.auditorKey` is missing or that of a sample. HistoryKept: Present, and false, when the swarm has no `archive`. The message says what it will forget. CheckpointFresh: The newest verified checkpoint is younger than `checkpoints.maxAgeSeconds`, and the newest run verified its checkpoint, stored the audit trails and removed old ones. WrappingKeyAvailable: The Secret has the key that opens validators' and archivers' volumes. Present during a rotation, and whenever that is not known to hold. With the reason `Rotated`, no volume needs the previous key. CapacitySufficient: The memory and volumes of the spec carry `capacity.paymentsPerDay`. If not, the swarm still runs. Absent while it holds."
                   type: array
                   default: []
                   maxItems: 18
@@ -5282,6 +5393,47 @@ spec:
                       description: The state in a sentence.
                       type: string
                       maxLength: 1024
+                gatewayGroups:
+                  description: The groups of gateways. Unset while the spec has none.
+                  type: array
+                  maxItems: 101
+                  items:
+                    type: object
+                    required:
+                      - name
+                      - banks
+                      - replicas
+                      - readyReplicas
+                    properties:
+                      name:
+                        description: Name of the group, or `default` for the gateways of the banks that are in none.
+                        type: string
+                        maxLength: 14
+                      banks:
+                        description: Number of banks that it serves.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      replicas:
+                        description: Gateways that the spec or an autoscaler asks for.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      readyReplicas:
+                        description: Gateways that take payments.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      address:
+                        description: Address of its load balancer.
+                        type: string
+                        maxLength: 253
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
                 link:
                   description: A shard's link, as its relayer sees it.
                   type: object

@@ -248,7 +248,7 @@ async function settleSample(view: SwarmView, live: LiveStats): Promise<number> {
 
 /** Prints what the creditors' banks have received, the last step of a payment. */
 async function printDeliveries(view: SwarmView, results: readonly SampleResult[]): Promise<void> {
-  const deliveries = await awaitDeliveries(view.endpoints.gateway, expectedDeliveries(results), deliveryTimeoutMs);
+  const deliveries = await awaitDeliveries(view.gatewayOf, expectedDeliveries(results), deliveryTimeoutMs);
   const summaries = deliveries.map(({ institution, delivered, expected }) =>
     delivered === expected ? `${institution} ${delivered}` : red(`${institution} ${delivered} of ${expected}`),
   );
@@ -261,7 +261,7 @@ async function showInstantPayments(view: SwarmView, stopping: AbortSignal): Prom
   if (!hasSampleBanks(view.swarm)) return exit.ok;
   console.log();
   progress(`${bold("instant payments")} from ${debtor.bic}, which ${creditor.bic} decides ${dim("(examples/bank)")}`);
-  const results = await sendInstantPayments(view.endpoints.gateway, stopping).catch((error: Error) => error);
+  const results = await sendInstantPayments(view.gatewayOf(debtor.bic), stopping).catch((error: Error) => error);
   if (stopping.aborted) return exit.ok;
   if (results instanceof Error)
     return reportFailure("An instant payment failed.", `${results.message}\nLogs: ${view.layout.logs}`);

@@ -34,7 +34,7 @@ export function planDemo({
   spec,
 }: ValidatorSwarm): DemoPlan | { readonly kind: "impossible"; readonly reason: string } {
   const impossible = (need: string) => ({ kind: "impossible", reason: `--demo needs ${need}.` }) as const;
-  if (spec.gateway.replicas === 0) return impossible("a gateway");
+  if (spec.gateway.replicas === 0 && !spec.gateway.groups) return impossible("a gateway");
   const { fault } = computeThresholds(
     spec.regions.map(({ weight }) => ({ power: weight })),
     spec.faultModel,
@@ -103,7 +103,7 @@ async function repeatOutages({ plan: { region }, cluster, view, live, progress, 
 
 async function submitPayments({ plan: { banks, currency }, view, signal }: DemoOptions, totals: Totals) {
   const settlePayment = async (debtor: string, creditor: string) => {
-    const { gateway } = view.endpoints;
+    const gateway = view.gatewayOf(debtor);
     const file = buildPayment(debtor, creditor, currency);
     const submission = await submitFile(gateway, debtor, file, { timeoutMs: settleTimeoutMs });
     return submission.kind === "accepted" && submission.status.status === "ACSC";

@@ -83,7 +83,7 @@ export async function showShards(
 
 /** Sends the payment in a file with a new id, and prints its outcome. A rejection must be that of a duplicate. */
 async function expectStatus(view: SwarmView, payment: string, expected: string, story: string): Promise<boolean> {
-  const { gateway } = view.endpoints;
+  const gateway = view.gatewayOf(debtor);
   const file = Buffer.from(payment.replace(/(?<=<MsgId>)\w+/, randomUUID().replaceAll("-", "")));
   const deadline = performance.now() + paymentMs;
   let sent = await submitFile(gateway, debtor, file);

@@ -1,5 +1,7 @@
 /** Waits until a swarm accepts payments, and reports the progress. */
+
 import { join } from "node:path";
+import { banksOfGroup } from "../operator/objects/gateway-groups.ts";
 import type { SwarmObserver } from "./live-swarm-state.ts";
 import { readLogTail } from "./log-tail.ts";
 
@@ -101,6 +103,10 @@ export async function waitUntilReady(
         "gateway",
         `the gateway accepts ISO 20022 files at ${view.endpoints.gateway}/iso20022 and by gRPC at ${view.endpoints.grpc}`,
       );
+    for (const { name } of view.swarm.spec.gateway.groups ?? []) {
+      const [bic] = banksOfGroup(view.swarm.spec, name);
+      if (bic) reportMilestone(`group ${name}`, `the gateways of the group ${name} are at ${view.gatewayOf(bic)}`);
+    }
     resolve({ kind: "ready" });
   };
   const stops = [

@@ -55,8 +55,10 @@ import { createTracing } from "./tracing/tracing.ts";
 
 /** The hub's context, and the life of all chains. */
 export interface Gateway extends GatewayContext {
-  /** Applies a changed configuration: each chain's validators and archives, and which shards are followed. */
-  readonly useValidators: (config: ValidatorList & Partial<Pick<GatewayConfig, "archives" | "shards">>) => void;
+  /** Applies a changed configuration: each chain's validators and archives, the shards, and where other banks are served. */
+  readonly useValidators: (
+    config: ValidatorList & Partial<Pick<GatewayConfig, "archives" | "shards" | "elsewhere">>,
+  ) => void;
   /**
    * Resolves when the validators of the hub are on a different chain than before, after a restore. The gateway then stops
    * serving: it must be closed, and opened again.
@@ -154,7 +156,9 @@ function assembleGateway(
   failed.promise.catch(() => undefined);
   const findStore = () => running.get(hubName)?.archives.find(({ zone }) => zone === undefined)?.fileSecurityLog;
   const { security, close: closeSecurityLog } = openSecurityLog(log, metrics, findStore);
-  const common = { config, keys, chains, metrics, security, now, spans };
+  let { elsewhere } = config;
+  const servedBy = (bic: string) => elsewhere[bic];
+  const common = { config, servedBy, keys, chains, metrics, security, now, spans };
 
   function follow(name: string, reach: Reach, hub?: Running): Running {
     const chain = assembleChain(name, reach, { ...common, log: hub ? log.child({ shard: name }) : log }, hub);
@@ -191,6 +195,7 @@ function assembleGateway(
   return Object.assign(hub, {
     useValidators(changed: Parameters<Gateway["useValidators"]>[0]) {
       hub.use(changed);
+      elsewhere = changed.elsewhere ?? elsewhere;
       if (changed.shards) useShards(changed.shards);
     },
     outdated: outdated.promise,
@@ -207,14 +212,14 @@ function assembleGateway(
 type Reach = ValidatorList & Pick<GatewayConfig, "archives">;
 
 /** What all chains of a gateway share. */
-interface Common extends Pick<Running, "config" | "chains" | "metrics" | "security" | "log" | "now"> {
+interface Common extends Pick<Running, "config" | "servedBy" | "chains" | "metrics" | "security" | "log" | "now"> {
   readonly keys: GatewayKeys;
   readonly spans: Spans | undefined;
 }
 
 /** `hub`: present for a shard. What a gateway has only once runs with the hub: webhooks, screening and netting. */
 function assembleChain(name: string, reach: Reach, common: Common, hub: Running | undefined): Running {
-  const { config, keys, chains, metrics, security, log, now, spans } = common;
+  const { config, servedBy, keys, chains, metrics, security, log, now, spans } = common;
   const { submitTimeoutMs: timeoutMs, validatorTls } = config;
   const { institutions } = keys;
   const recent = new RecentBlocks();
@@ -229,7 +234,7 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
   void watch.outdated.then(() => stop.abort());
   const directory = () => watch.served;
   const scopeOf = (institution: number) => ({ validators, archives, directory: watch.newest!, institution, timeoutMs });
-  const shared = { scopeOf, recent, metrics, security, log, now, signal, config, institutions };
+  const shared = { scopeOf, recent, metrics, security, log, now, signal, config, institutions, servedBy };
   const writers: Netting = new Netting({
     ...shared,
     closeFile: (bic, file, token) => closeFile(senderOf(submission, institutions.get(bic)!), file, token),

@@ -1,6 +1,5 @@
 /** The gateway's process: `node gateway/main.ts --config FILE`. */
 
-import type { Logger } from "pino";
 import { listen } from "../lib/net/listen-host.ts";
 import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
 import { reloadMs } from "../lib/service/config.ts";
@@ -12,6 +11,7 @@ import type { Spans } from "../lib/tracing/exporter.ts";
 import { openGateway } from "./gateway.ts";
 import { gatewayProbes } from "./http/probes.ts";
 import { type GatewayConfig, gatewayProgram, overridePorts } from "./runtime/config.ts";
+import { awaitCertificate } from "./runtime/group-certificate.ts";
 import { createGatewayServers } from "./servers.ts";
 import { exportSpans } from "./tracing/tracing.ts";
 
@@ -24,15 +24,21 @@ const graceMs = 20_000;
 async function run({ reload }: Invocation<GatewayConfig>, { log, signal, stopping }: Service): Promise<void> {
   followLogLevel(log, () => reload(log).log.level);
   const spans = await exportSpans(process.env, log);
-  while ((await serve(() => reload(log), log, stopping, spans)) === "outdated" && !signal.aborted)
+  while ((await serve(() => reload(log), { log, signal, stopping }, spans)) === "outdated" && !signal.aborted)
     log.info("starting again on the new chain");
   await spans?.close();
 }
 
 /** Serves until a stop signal arrives, or the validators are on another chain. */
-async function serve(readConfig: () => GatewayConfig, log: Logger, stopping: Promise<void>, spans?: Spans) {
+async function serve(
+  readConfig: () => GatewayConfig,
+  service: Pick<Service, "log" | "signal" | "stopping">,
+  spans?: Spans,
+) {
+  const { log, signal, stopping } = service;
   const stopped = stopping.then(() => "stopped" as const);
-  const config = overridePorts(readConfig(), process.env);
+  const config = overridePorts(await awaitCertificate(readConfig, log, signal), process.env);
+  if (signal.aborted) return stopped;
   // Opening may wait for a key's device, and there is nothing to drain yet.
   const gateway = await Promise.race([openGateway(config, log, Date.now, spans), stopped]);
   if (gateway === "stopped") return gateway;

@@ -8,7 +8,7 @@ spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: validator-swarm }
     matchExpressions:
-      - { key: app.kubernetes.io/component, operator: In, values: [validator, gateway, green-gateway, netting-writer, archiver, checkpoint] }
+      - { key: app.kubernetes.io/component, operator: In, values: [validator, gateway, group-gateway, green-gateway, netting-writer, archiver, checkpoint] }
   policyTypes: [Egress]
   egress:
     - ports: [{ port: 3128, protocol: TCP }]

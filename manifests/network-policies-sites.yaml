@@ -18,7 +18,7 @@ metadata:
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: validator-swarm }
-    matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, green-gateway, netting-writer, archiver, netting-agent] }]
+    matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, group-gateway, green-gateway, netting-writer, archiver, netting-agent] }]
   policyTypes: [Egress]
   egress:
     - ports: [{ port: 7101, protocol: TCP }]

@@ -56,7 +56,7 @@ metadata:
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: validator-swarm }
-    matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, green-gateway] }]
+    matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, group-gateway, green-gateway] }]
   policyTypes: [Ingress]
   ingress:
     - ports: [{ port: clients, protocol: TCP }, { port: grpc, protocol: TCP }]
@@ -79,7 +79,7 @@ spec:
       from:
         - podSelector:
             matchLabels: { app.kubernetes.io/name: validator-swarm }
-            matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, green-gateway] }]
+            matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, group-gateway, green-gateway] }]
     # Namespace of Prometheus.
     - ports: [{ port: metrics, protocol: TCP }]
       from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } } }]
@@ -92,7 +92,7 @@ metadata:
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: validator-swarm }
-    matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, green-gateway, netting-writer] }]
+    matchExpressions: [{ key: app.kubernetes.io/component, operator: In, values: [gateway, group-gateway, green-gateway, netting-writer] }]
   policyTypes: [Egress]
   egress:
     - ports: [{ port: 7101, protocol: TCP }]
@@ -186,7 +186,9 @@ spec:
     - ports: [{ port: 7102, protocol: TCP }]
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: archiver } } }]
     - ports: [{ port: 7102, protocol: TCP }]
-      to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: gateway } } }]
+      to:
+        - podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: gateway } }
+        - podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: group-gateway } }
     # The API server, at its real port, because policies see the addresses behind Services.
     - ports: [{ port: 443, protocol: TCP }, { port: 6443, protocol: TCP }]
     # Port and namespace of `monitoring.prometheus.url`.

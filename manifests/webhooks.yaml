@@ -1,6 +1,7 @@
 # What the gateways of the swarm "production" need for webhooks: access to one Lease, which elects their sender and holds
 # its cursors. An administrator applies it, because the operator has no permission to grant any.
 # A single gateway needs it too, since it has no volume. docs/integration/receive.md has the other steps.
+# Each group of gateways needs a copy, with the group after every name: production-webhooks-nordic.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -24,6 +24,7 @@ test("a new leadership term stops waiting for a write that the backup lacks", as
     return model.reports(id);
   };
   const reconcile = createReconciler({
+    api: fixture.client("operator"),
     platform,
     validators: { ...model, reports },
     clock: systemClock,

@@ -35,6 +35,7 @@ const swarmMetricNames = [
   "operator_site_protocol_version",
   ...extensionMetricNames,
   "operator_link_state",
+  "operator_gateway_group_replicas",
   "operator_open_proposals",
   "operator_proposal_expiry_timestamp_seconds",
   "operator_control_change_due_timestamp_seconds",
@@ -109,6 +110,10 @@ function updateStatusMetrics(metrics: Metrics, swarm: ObjectId, status: Validato
   if (link && !inactive)
     for (const direction of directions)
       metrics.set("operator_link_state", { swarm, direction, state: link[direction].state }, 1);
+  for (const { name: group, replicas, readyReplicas } of (!inactive && status.gatewayGroups) || []) {
+    metrics.set("operator_gateway_group_replicas", { swarm, group, state: "wanted" }, replicas);
+    metrics.set("operator_gateway_group_replicas", { swarm, group, state: "ready" }, readyReplicas);
+  }
   if (canary) metrics.set("operator_canary_stage", { swarm, stage: canary.stage }, 1);
   if (lock)
     metrics.set(

@@ -1,8 +1,8 @@
 /** Finds a swarm's gateway, validators and genesis document, from the command line or the API server. */
 import { linkOf } from "../../operator/api/spec/links.ts";
 import { configMaps, pods, validatorSwarms } from "../../operator/kube/kinds.ts";
-import { isRecord, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
-import { anchorName, genesisName, type Holder } from "../../operator/objects/names.ts";
+import { arrayAt, isRecord, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
+import { anchorName, gatewayGroupLabel, genesisName, type Holder } from "../../operator/objects/names.ts";
 import { type GatewayAddress, gatewayWithTls } from "../client/gateway-http.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
@@ -19,6 +19,10 @@ export type OpenAccess = () => FoundAccess;
 export interface GatewayOptions extends ClientPems {
   readonly swarm?: string;
   readonly gateway?: string;
+  /** BIC of the bank whose group of gateways is wanted. */
+  readonly as?: string | undefined;
+  /** Stands in for `as`, and is called only if the swarm has groups. */
+  readonly findBank?: () => string | undefined;
 }
 
 type FoundGateway = { readonly kind: "found"; readonly gateway: GatewayAddress };
@@ -50,16 +54,20 @@ async function discoverGateway(cluster: ClusterAccess, options: GatewayOptions):
   const { name, spec, owned } = found;
   const hub = linkOf({ spec })?.hub.swarm;
   if (hub) return failed(exitCodes.usage, `${name} is a shard, whose banks its hub serves. Use --swarm ${hub}.`);
+  const group = findGroup(spec, options);
   const none = failed(
     exitCodes.notFound,
-    `No gateway of swarm ${name} is running. Does its spec ask for one (spec.gateway.replicas)?`,
+    group
+      ? `No gateway of the group ${textAt(group, "name")} of swarm ${name} is running.`
+      : `No gateway of swarm ${name} is running. Does its spec ask for one (spec.gateway.replicas)?${groupsIn(spec).length > 0 ? " To reach a group, name one of its banks with --as BIC." : ""}`,
   );
   // Ready gateways come first. If none is ready, the chosen one answers with the reason.
-  const [pod] = podsOf(name, owned, "gateway")
+  const [pod] = podsOf(name, owned, group ? "group-gateway" : "gateway")
+    .filter(({ metadata }) => (metadata.labels?.[gatewayGroupLabel] ?? "") === textAt(group, "name"))
     .filter((each) => portOf(cluster, each, "clients") !== undefined)
     .toSorted((a, b) => Number(isReady(b)) - Number(isReady(a)));
   if (!pod) return none;
-  const hasForeignCertificate = isRecord(spec) && isRecord(spec["gateway"]) && isRecord(spec["gateway"]["tls"]);
+  const hasForeignCertificate = isRecord(Object(group ?? Object(spec).gateway).tls);
   if (hasForeignCertificate && !cluster.isDevnet && options.ca === undefined)
     return failed(
       exitCodes.usage,
@@ -78,6 +86,18 @@ async function discoverGateway(cluster: ClusterAccess, options: GatewayOptions):
   const { url, tls } = dialer.dial(pod, "clients") ?? {};
   if (url === undefined) return none;
   return { kind: "found", gateway: tls ? gatewayWithTls(url, tls.pems, tls.connect) : url };
+}
+
+const groupsIn = (spec: unknown) => arrayAt(Object(spec).gateway, "groups");
+
+/** Returns the entry of `spec.gateway.groups` that serves the bank; undefined for the default gateways. */
+function findGroup(spec: unknown, { as, findBank }: GatewayOptions): unknown {
+  const groups = groupsIn(spec);
+  if (groups.length === 0) return undefined;
+  // Gateways take the eight characters of a head office too.
+  const bic = (as ?? findBank?.())?.toUpperCase().padEnd(11, "X");
+  const entry = arrayAt(Object(spec).gateway, "institutions").find((each) => textAt(each, "bic") === bic);
+  return groups.find((each) => textAt(each, "name") === textAt(entry, "group"));
 }
 
 /** The certificates are files. */

@@ -10,6 +10,7 @@ import { arrayAt, type StoredObject, textAt } from "../../operator/kube/object-t
 import {
   archiveName,
   archiverLabel,
+  gatewayGroupLabel,
   gatewayName,
   type Holder,
   institutionKeys,
@@ -121,7 +122,7 @@ function hostNameOf(swarm: string, namespace: string, { metadata: { name, labels
     case "archiver":
       return `${labels[archiverLabel]}.${archiveName(swarm)}.${namespace}.svc`;
     default:
-      return `${gatewayName(swarm)}.${namespace}.svc`;
+      return `${gatewayName(swarm, labels[gatewayGroupLabel])}.${namespace}.svc`;
   }
 }
 

@@ -10,7 +10,7 @@ export const seatLabel = "validatorswarm.io/seat";
 export function podsOf(
   swarm: string,
   pods: readonly StoredObject[],
-  component?: "validator" | "gateway" | "netting-writer" | "archiver",
+  component?: "validator" | "gateway" | "group-gateway" | "netting-writer" | "archiver",
 ): readonly StoredObject[] {
   return pods.filter(
     ({ metadata: { labels = {} } }) =>

@@ -1,5 +1,6 @@
 /** A live view of a swarm: its seats from the API, which may change at any time, and its validators' reports. */
 import { createEmitter } from "../../lib/emitter.ts";
+import { defaultGroup } from "../../operator/api/spec/gateway-groups.ts";
 import { readStatus, type ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { checkValidatorSwarm, type ValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import type { ApiClient } from "../../operator/kube/api-client.ts";
@@ -8,6 +9,7 @@ import { startInformers } from "../../operator/kube/informers.ts";
 import { configMaps, pods, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { isRecord, numberAt, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { mainContainerStatus } from "../../operator/objects/containers.ts";
+import { groupLabels, groupsByBank, groupsOf, specOfGroup } from "../../operator/objects/gateway-groups.ts";
 import { anchorName, genesisName, swarmOf } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { instanceLabel, isReady } from "../cluster/pods.ts";
@@ -20,6 +22,8 @@ import { linkValidator, type ValidatorLink } from "./validator-status-stream.ts"
 export interface LiveSwarm {
   readonly swarm: ValidatorSwarm;
   readonly endpoints: Endpoints;
+  /** Returns the URL of a gateway that serves this bank. */
+  readonly gatewayOf: (bic: string) => string;
   /** Seats by region, then by number. */
   readonly seats: readonly Seat[];
   /** Links to the validators that hold a seat, in the order of `seats`. */
@@ -35,7 +39,7 @@ export interface Endpoints {
   readonly chainId: string;
   /** Host and port of the gateway's gRPC service; undefined until it has a pod. */
   readonly grpc?: string | undefined;
-  /** URLs. */
+  /** URLs. With groups, that of the first one that has a gateway. */
   readonly gateway: string;
   readonly console: string;
   readonly seats: readonly {
@@ -129,7 +133,12 @@ export function observeSwarm(options: ObserverOptions): LiveObserver {
     objects.list(pods).filter((pod) => swarmOf(pod) === name && pod.metadata.deletionTimestamp === undefined);
   const podNamed = (pod: string) => objects.get(pods, `${namespace}/${pod}`);
   const fileOf = (map: string, file: string) => textAt(objects.get(configMaps, `${namespace}/${map}`)?.["data"], file);
-  const gateways = () => selectGateways(ownPods());
+  const gatewaysOf = (group: string) => selectGateways(ownPods(), groupLabels(name, group));
+  const gatewayUrl = (pod: StoredObject | undefined) => urlOf((pod && portAddress(pod, "clients")) ?? "127.0.0.1:0");
+  function isServing(group: string): boolean {
+    const found = gatewaysOf(group);
+    return specOfGroup(swarm.spec, group).gateway.replicas === 0 || (found.length > 0 && found.every(isReady));
+  }
   const urlOf = (address: string) =>
     options.secured ? `https://localhost:${address.split(":")[1]}` : `http://${address}`;
 
@@ -199,11 +208,10 @@ export function observeSwarm(options: ObserverOptions): LiveObserver {
   }
 
   function endpoints(): Endpoints {
-    const [found] = gateways();
-    const address = found && portAddress(found, "clients");
+    const [found] = groupsOf(swarm.spec).flatMap(gatewaysOf);
     return {
       chainId: status?.chainId ?? "",
-      gateway: urlOf(address ?? "127.0.0.1:0"),
+      gateway: gatewayUrl(found),
       grpc: found && portAddress(found, "grpc"),
       console: options.console ?? "",
       seats: seats.flatMap(({ name: seat, identity, region }) => {
@@ -222,6 +230,7 @@ export function observeSwarm(options: ObserverOptions): LiveObserver {
         genesis: fileOf(genesisName(name), "genesis.json"),
         anchor: fileOf(anchorName(name), "anchor.json"),
       }),
+      gatewayOf: (bic) => gatewayUrl(gatewaysOf(groupsByBank(swarm.spec).get(bic) ?? defaultGroup)[0]),
       get swarm() {
         return swarm;
       },
@@ -240,7 +249,7 @@ export function observeSwarm(options: ObserverOptions): LiveObserver {
     rpcOf,
     pod: podNamed,
     pods: () => ownPods().map(({ metadata }) => metadata.name),
-    gatewayReady: () => swarm.spec.gateway.replicas === 0 || (gateways().length > 0 && gateways().every(isReady)),
+    gatewayReady: () => groupsOf(swarm.spec).every(isServing),
     watch: changes.subscribe,
     onCrash: crashes.subscribe,
     async close() {
@@ -275,9 +284,12 @@ function describeExit(container: unknown): string {
   return signal === undefined || signal === 0 ? `exit code ${numberAt(last, "exitCode") ?? "?"}` : `signal ${signal}`;
 }
 
-/** Returns the gateways' pods by name. The first one has the swarm's well-known port. */
-function selectGateways(all: readonly StoredObject[]): readonly StoredObject[] {
+/** Returns a group's pods by name. The default group's first one has the swarm's well-known port. */
+function selectGateways(
+  all: readonly StoredObject[],
+  labels: Readonly<Record<string, string>>,
+): readonly StoredObject[] {
   return all
-    .filter(({ metadata }) => metadata.labels?.["app.kubernetes.io/component"] === "gateway")
+    .filter(({ metadata }) => Object.entries(labels).every(([key, value]) => metadata.labels?.[key] === value))
     .sort((a, b) => a.metadata.name.localeCompare(b.metadata.name));
 }

@@ -28,7 +28,7 @@ const readPolicy = (gateway: GatewayAddress, bic: string) =>
   askGateway({ gateway, bic }, "GET", pathOf(bic), policySchema);
 
 export const showPolicy = (open: OpenAccess, bic: string, options: GatewayOptions, output: Output) =>
-  runOnGateway(open, options, output, async (gateway) => {
+  runOnGateway(open, { ...options, as: bic }, output, async (gateway) => {
     const policy = await readPolicy(gateway, bic);
     if (output.json) return writeJson(output, policy);
     for (const line of formatPolicy(policy)) output.line(line);
@@ -50,7 +50,7 @@ export async function orderPolicy(
       "A bank orders grant-access, revoke-access, set-controls or cancel-changes here, with its `bic`.",
     );
   const { bic } = action;
-  return runOnGateway(open, options, output, async (gateway) => {
+  return runOnGateway(open, { ...options, as: bic }, output, async (gateway) => {
     const policy = await readPolicy(gateway, bic);
     const chainId = policy.chainId as Digest;
     const { known, done, unknown } = narrowOrder(action, policy);

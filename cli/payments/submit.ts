@@ -1,6 +1,6 @@
 /** `swarm submit FILE` and `swarm bank withdraw FILE` */
 
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { askGateway, GatewayError } from "../client/ask-gateway.ts";
 import {
   awaitSettlement,
@@ -35,7 +35,20 @@ export const submitPayments = (
   file: string,
   options: SubmitOptions & GatewayOptions,
   output: Output,
-) => withGateway(open, options, output, (gateway) => sendFile(gateway, file, options, output));
+) =>
+  withGateway(open, { ...options, findBank: () => senderOf(file) }, output, (gateway) =>
+    sendFile(gateway, file, options, output),
+  );
+
+/** Returns a file's instructing agent; undefined for standard input and pipes, which can be read only once. */
+export function senderOf(file: string): string | undefined {
+  try {
+    return file !== "-" && statSync(file).isFile() ? readCreditTransfer(readFileSync(file)).institution : undefined;
+  } catch {
+    // `readPayments` says what is wrong with it.
+    return undefined;
+  }
+}
 
 /** Reads a file, or standard input. Returns an exit code, after an error message, when that fails. */
 export async function readPayments(

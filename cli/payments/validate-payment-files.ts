@@ -10,7 +10,7 @@ import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { bold, green, red, table } from "../output/terminal-formatting.ts";
 import type { CheckResult } from "./json-output-schemas.ts";
-import { readPayments } from "./submit.ts";
+import { readPayments, senderOf } from "./submit.ts";
 
 export interface CheckOptions {
   readonly as?: string;
@@ -27,7 +27,8 @@ export async function checkFiles(
   options: CheckOptions & GatewayOptions,
   output: Output,
 ): Promise<ExitCode> {
-  const found = options.offline ? undefined : await findGateway(open, options);
+  const findBank = () => senderOf(files[0] ?? "-");
+  const found = options.offline ? undefined : await findGateway(open, { ...options, findBank });
   if (found?.kind === "failed") {
     output.error(found.reason);
     if (options.gateway !== undefined || options.swarm !== undefined) return found.code;

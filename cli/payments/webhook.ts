@@ -12,14 +12,14 @@ export type ReplayOptions = GatewayOptions & { readonly feed: string; readonly f
 const pathOf = (bic: string) => `/institutions/${encodeURIComponent(bic)}/webhook`;
 
 export const showWebhook = (open: OpenAccess, bic: string, options: GatewayOptions, output: Output) =>
-  runOnGateway(open, options, output, async (gateway) => {
+  runOnGateway(open, { ...options, as: bic }, output, async (gateway) => {
     const status = await askGateway({ gateway, bic }, "GET", pathOf(bic), webhookStatusSchema);
     if (output.json) return writeJson(output, status);
     for (const line of formatStatus(status)) output.line(line);
   });
 
 export const replayWebhook = (open: OpenAccess, bic: string, options: ReplayOptions, output: Output) =>
-  runOnGateway(open, options, output, async (gateway) => {
+  runOnGateway(open, { ...options, as: bic }, output, async (gateway) => {
     const query = new URLSearchParams({ feed: options.feed, from: options.from });
     const replay = await askGateway({ gateway, bic }, "POST", `${pathOf(bic)}/replay?${query}`, webhookReplaySchema);
     if (output.json) return writeJson(output, replay);

@@ -132,7 +132,8 @@ export function buildSwarmReport(
       })),
     },
     regions,
-    gateways: [...podsOf(name, pods, "gateway"), ...podsOf(name, pods, "netting-writer")]
+    gateways: (["gateway", "group-gateway", "netting-writer"] as const)
+      .flatMap((component) => podsOf(name, pods, component))
       .map(podReport)
       .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
   };

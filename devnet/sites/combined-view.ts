@@ -27,6 +27,7 @@ export function combineObservers(chainName: string, all: readonly SwarmObserver[
       layout: first.view.layout,
       trust: first.view.trust,
       state,
+      gatewayOf: first.view.gatewayOf,
       get swarm() {
         const { swarm } = first.view;
         const regions = views.flatMap((view) => view.swarm.spec.regions);

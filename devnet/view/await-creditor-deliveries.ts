@@ -25,14 +25,14 @@ export function expectedDeliveries(results: readonly SampleResult[]): ReadonlyMa
 
 /** Reads each institution's feed from its start until all payments are there or the time is over. */
 export function awaitDeliveries(
-  gateway: string,
+  gatewayOf: (bic: string) => string,
   expected: ReadonlyMap<string, ReadonlySet<string>>,
   timeoutMs: number,
 ): Promise<readonly Delivery[]> {
   const signal = AbortSignal.timeout(timeoutMs);
   return Promise.all(
     [...expected].map(async ([institution, uetrs]) => {
-      const delivered = await countDelivered(gateway, institution, uetrs, signal);
+      const delivered = await countDelivered(gatewayOf(institution), institution, uetrs, signal);
       return { institution, expected: uetrs.size, delivered };
     }),
   );

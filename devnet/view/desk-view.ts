@@ -4,7 +4,7 @@ import type { ConsoleDesk, ConsoleDesks } from "../../cli/console/data-source.ts
 import type { SwarmView } from "../live-swarm-state.ts";
 
 export function createDeskView(view: SwarmView): ConsoleDesks {
-  const deskOf = (bic: string) => ({ gateway: view.endpoints.gateway, bic });
+  const deskOf = (bic: string) => ({ gateway: view.gatewayOf(bic), bic });
   async function describe(bic: string): Promise<ConsoleDesk> {
     const { holds, participants } = await readDesk(deskOf(bic), 1);
     const rows = holds.map(({ pendingId: id, uetr = "–", to, amount, currency, deadline, screening }) => {

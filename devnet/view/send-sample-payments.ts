@@ -49,7 +49,7 @@ export async function sendSamples(
 ): Promise<SampleOutcome> {
   const results: SampleResult[] = [];
   for (const file of sampleFiles()) {
-    const sent = await sendSample(swarmView.endpoints.gateway, file, live);
+    const sent = await sendSample(swarmView, file, live);
     if (typeof sent === "string") return { kind: "failed", reason: `${basename(file)}: ${sent}` };
     results.push(sent);
     done(sent);
@@ -58,11 +58,12 @@ export async function sendSamples(
 }
 
 /** Returns the result, or an error message. */
-async function sendSample(gateway: string, file: string, live: LiveStats): Promise<SampleResult | string> {
+async function sendSample({ gatewayOf }: SwarmView, file: string, live: LiveStats): Promise<SampleResult | string> {
   const content = withTodaysDate(readFileSync(file));
   const read = readCreditTransfer(content);
   if (read.kind === "unreadable") return read.reason;
   const { institution, payments } = read;
+  const gateway = gatewayOf(institution);
   const started = performance.now();
   const submission = await submitFile(gateway, institution, content, { timeoutMs: settleTimeoutMs });
   const result = (messageId: string, status: FileStatus): SampleResult => ({

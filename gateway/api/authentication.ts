@@ -110,8 +110,7 @@ function authenticate(
   const { institution: index, principal } = found;
   const own = directory.institutions.get(index)!.bic;
   const institution = gateway.institutions.get(own);
-  // 503 rather than 403: while gateways are replaced to serve a new bank, another one may have its key already.
-  if (!institution) return refuse(503, `this gateway does not have the key of ${own}; another gateway may have it`);
+  if (!institution) return refuseUnserved(own, gateway.servedBy(own));
   const caller: Caller = { kind: "institution", institution, index, principal, operation, certificate };
   const unconfirmed = certificate && isCutOff(gateway) && confirmAtHome(gateway, caller, certificate);
   if (unconfirmed) return unconfirmed;
@@ -121,6 +120,12 @@ function authenticate(
   const outside = outsideZoneError(gateway.config, institution.zone);
   return outside ? refuse(403, outside) : caller;
 }
+
+/** Without another group, it is 503: while gateways are replaced to serve a new bank, one may have its key already. */
+const refuseUnserved = (bic: string, group: string | undefined): Refusal =>
+  group === undefined
+    ? refuse(503, `this gateway does not have the key of ${bic}; another gateway may have it`)
+    : refuse(403, `${bic} is served by another group of gateways: send this request to the address of ${group}`);
 
 interface Identity {
   readonly institution: number;

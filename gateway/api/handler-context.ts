@@ -36,6 +36,8 @@ export interface GatewayContext extends FeedSources {
   readonly chains: Chains<GatewayContext>;
   /** By BIC. */
   readonly institutions: ReadonlyMap<string, ClientInstitution>;
+  /** Returns the name of the gateways that serve a bank instead of this one; undefined if none is known to. */
+  readonly servedBy: (bic: string) => string | undefined;
   readonly netting: NettingAccess;
   /** Aborted when the gateway stops following this chain. */
   readonly signal: AbortSignal;

@@ -1,5 +1,5 @@
 /**
- * Carries `WriterApi` between replicas as JSON over HTTP. Both ends have the gateways' certificate. Others have
+ * Carries `WriterApi` between replicas as JSON over HTTP. Both ends have a gateway's certificate. Others have
  * certificates of the same authority, so each request also needs a token that derives from the bank's key.
  */
 
@@ -14,6 +14,7 @@ import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { hybridOnly } from "../../lib/net/key-exchange.ts";
 import { listenHost } from "../../lib/net/listen-host.ts";
 import { readTls, type TlsFiles, type TlsPems, tlsOptionsOf } from "../../lib/service/tls-files.ts";
+import { groupUnit } from "../../protocol/gateway-groups.ts";
 import { StorageError } from "../runtime/storage-error.ts";
 import { watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
 import { WRITER_METHODS, type WriterApi, WriterUnavailable, writerApiOf } from "./writer-api.ts";
@@ -82,7 +83,9 @@ export function connectWriter({ tls, tokenOf, log, signal }: LinkOptions, url: s
   const protocol = tls ? https : http;
   const agent = new protocol.Agent({ keepAlive: true, timeout: 30_000, maxSockets: 128 });
   function renew(material: TlsPems): void {
-    const { subject } = new X509Certificate(material.cert);
+    // The writer serves all groups of gateways, so its subject names none.
+    const parts = new X509Certificate(material.cert).subject.split("\n");
+    const subject = parts.filter((part) => !part.startsWith(`OU=${groupUnit("")}`)).join("\n");
     const checkServerIdentity = (_: string, { raw }: PeerCertificate) =>
       new X509Certificate(raw).subject === subject ? undefined : new Error("its certificate is not a gateway's");
     Object.assign((agent as https.Agent).options, secure(material), { checkServerIdentity });

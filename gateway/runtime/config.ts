@@ -114,6 +114,12 @@ const schema = z.strictObject({
     .min(1)
     .max(10_000)
     .describe("The banks that this gateway serves."),
+  elsewhere: z
+    .record(z.string(), z.string().max(253))
+    .default({})
+    .describe(
+      "By BIC: the name of the gateways that serve a bank instead of these. Its callers get 403 with that name.",
+    ),
   schemeReleases: schemeReleases
     .optional()
     .describe("Releases of schemes' rules, which override the built-in ones. The same at all gateways of a bank."),
@@ -238,7 +244,7 @@ function validateAcrossFields(config: GatewayConfig): string[] {
 export const gatewayProgram: Program<GatewayConfig> = {
   name: "gateway",
   summary:
-    "Takes banks' ISO 20022 documents to the validators, and reports their outcomes. Changes to `validators`, `archives` and `shards` apply without a restart.",
+    "Takes banks' ISO 20022 documents to the validators, and reports their outcomes. Changes to `validators`, `archives`, `shards` and `elsewhere` apply without a restart.",
   schema,
   check: validateAcrossFields,
   environment: {

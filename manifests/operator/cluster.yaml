@@ -161,6 +161,14 @@ rules:
       - patch
       - delete
   - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    verbs:
+      - get
+      - create
+      - update
+  - apiGroups:
       - networking.k8s.io
     resources:
       - networkpolicies
@@ -675,11 +683,13 @@ spec:
         it.?name.orValue('')).filter(name, name != '').map(name, 'imagePullSecrets[].name=' + name) +
         [spec.?monitoring.?tracing.?headersSecretName.orValue('')].filter(name, name != '').map(name,
         'monitoring.tracing.headersSecretName=' + name) + [spec.?gateway.?tls.?secretName.orValue('')].filter(name, name
-        != '').map(name, 'gateway.tls.secretName=' + name) + spec.?gateway.?institutions.orValue([]).map(it,
-        it.?screening.?secretName.orValue('')).filter(name, name != '').map(name,
-        'gateway.institutions[].screening.secretName=' + name) + spec.?outgoing.?trustedAuthorities.orValue([]).map(it,
-        it.?secretName.orValue('')).filter(name, name != '').map(name, 'outgoing.trustedAuthorities[].secretName=' +
-        name) + [spec.?outgoing.?proxy.?credentialsSecret.orValue('')].filter(name, name != '').map(name,
+        != '').map(name, 'gateway.tls.secretName=' + name) + spec.?gateway.?groups.orValue([]).map(it,
+        it.?tls.?secretName.orValue('')).filter(name, name != '').map(name, 'gateway.groups[].tls.secretName=' + name) +
+        spec.?gateway.?institutions.orValue([]).map(it, it.?screening.?secretName.orValue('')).filter(name, name !=
+        '').map(name, 'gateway.institutions[].screening.secretName=' + name) +
+        spec.?outgoing.?trustedAuthorities.orValue([]).map(it, it.?secretName.orValue('')).filter(name, name !=
+        '').map(name, 'outgoing.trustedAuthorities[].secretName=' + name) +
+        [spec.?outgoing.?proxy.?credentialsSecret.orValue('')].filter(name, name != '').map(name,
         'outgoing.proxy.credentialsSecret=' + name) + spec.?objectStores.orValue([]).map(it,
         it.?credentialsSecret.orValue('')).filter(name, name != '').map(name, 'objectStores[].credentialsSecret=' +
         name) + [spec.?destination.?s3.?credentialsSecret.orValue('')].filter(name, name != '').map(name,

@@ -109,7 +109,7 @@ export function findShortfalls(spec: ValidatorSwarmSpec, needed: Sizing): readon
     ["archive.podTemplate.resources.limits.memory", spec.archive?.podTemplate.resources.limits.memory, archiverMemory],
   ] as const;
   return fields
-    .filter(([field]) => spec.gateway.replicas > 0 || !field.startsWith("gateway"))
+    .filter(([field]) => spec.gateway.replicas > 0 || spec.gateway.groups || !field.startsWith("gateway"))
     .filter(([, given, least]) => given !== undefined && compareQuantities(given, least) < 0)
     .map(([field, given, least]) => `${field} is ${given} and needs ${least}`);
 }

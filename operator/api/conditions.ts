@@ -18,7 +18,7 @@ export const swarmConditions = {
   ZonesAvailable:
     "More than two thirds of each residency zone's power votes, so its payments can settle. Absent while it holds.",
   GatewaysAvailable:
-    "A gateway accepts payments, and no bank's controls forbid it to. The message says why others, or the netting writer, do not, and for which banks nobody can call. Absent while all is well.",
+    "A gateway of each group accepts payments, and no bank's controls forbid it to. The message says why others, or the netting writer, do not, and for which banks nobody can call. Absent while all is well.",
   ArchiversRunning: "Every archiver's pod is ready, and reaches its stores.",
   Linked:
     "At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. The reason `AwaitsHub` means that a shard takes no payments.",

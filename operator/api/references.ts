@@ -32,6 +32,7 @@ export const references: Readonly<Record<string, readonly Reference[]>> = {
     { field: "imagePullSecrets[].name", target: "Secret" },
     { field: "monitoring.tracing.headersSecretName", target: "Secret" },
     { field: "gateway.tls.secretName", target: "Secret" },
+    { field: "gateway.groups[].tls.secretName", target: "Secret" },
     { field: "gateway.institutions[].screening.secretName", target: "Secret" },
     { field: "outgoing.trustedAuthorities[].secretName", target: "Secret", purpose: "certificates" },
     { field: "outgoing.proxy.credentialsSecret", target: "Secret" },

@@ -7,6 +7,7 @@ import { maxIdentities, maxMembers } from "../../protocol/ledger/state/membershi
 import { parseStored } from "./common.ts";
 import { conditionsSchema, swarmConditions, withoutUnknownConditions } from "./conditions.ts";
 import { announcedChanges, governance, memberFields } from "./governance-status.ts";
+import { gatewayGroupsStatus } from "./spec/gateway-groups.ts";
 import { linkStatus, shardsStatus } from "./spec/links.ts";
 import { maxCanarySeats, metric } from "./spec/rollout.ts";
 import { anyText } from "./spec/schema-field-builders.ts";
@@ -323,6 +324,7 @@ export const status = z.strictObject({
     })
     .optional()
     .meta({ description: "The archive, as validators see it. Unset: the spec has none." }),
+  gatewayGroups: gatewayGroupsStatus,
   link: linkStatus.optional().meta({ description: "A shard's link, as its relayer sees it." }),
   shards: shardsStatus.optional().meta({ description: "A hub's shards, each with its worse direction." }),
   unreachablePeers,

@@ -3,7 +3,7 @@
  * reconcile.
  */
 
-import { deployments, pods, statefulSets } from "../kube/kinds.ts";
+import { configMaps, deployments, pods, statefulSets } from "../kube/kinds.ts";
 import { idOf, isRecord, type Kind, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import {
   type GatewayInput,
@@ -13,7 +13,7 @@ import {
   ungranted,
   unpushed,
 } from "../objects/gateway.ts";
-import { componentOf } from "../objects/names.ts";
+import { componentOf, gatewayGroupLabel, gatewayTlsSecret } from "../objects/names.ts";
 import type { GatewayRevisions } from "../plan/blue-green/gateways.ts";
 import { readDirectory } from "../sites/records.ts";
 import { contains } from "./compare.ts";
@@ -23,9 +23,14 @@ import { applyOwned, ensureOwned, removeUnwanted, trackApply } from "./owned-obj
 import { removeObject } from "./remove-object.ts";
 import { presentNameOf, resolveRevision } from "./revisions.ts";
 import { withRunningTemplate } from "./running-template.ts";
+import { carryCursors, type LeaseAccess } from "./webhook-cursors.ts";
 
 export interface GatewayContext extends ApplyContext, Pick<GatewayInput, "validators" | "shards"> {
   readonly revisions: GatewayRevisions;
+  /** Absent where gateways are models, which have no cursors. */
+  readonly leases?: LeaseAccess | undefined;
+  /** Removes a certificate by the name of its Secret. */
+  readonly withdraw?: (secret: string) => Promise<EnsureResult> | undefined;
 }
 
 export async function ensureGateways(context: GatewayContext): Promise<EnsureResult> {
@@ -45,13 +50,20 @@ export async function ensureGateways(context: GatewayContext): Promise<EnsureRes
     directory: readDirectory(swarm, objects),
   };
   const wanted = gatewayObjects(input, platform);
-  let refused = describeLeftOut(input);
+  const carried = context.leases ? await carryCursors(context, context.leases) : ensured;
+  if (carried.kind === "failed") return carried;
+  let refused = combineResults([describeLeftOut(input), carried]);
   for (const { kind, object } of wanted) {
     const result = await ensureObject(context, kind, object);
     // A refusal for one object does not block updates to the others.
     refused = combineResults([refused, result]);
   }
-  refused = combineResults([refused, await removeUnwanted(context, gatewayComponents, wanted)]);
+  // The operator lists no Secrets, so only its ConfigMap leads to the certificate of a former group.
+  const withdrawCertificate = async ({ kind, metadata: { labels } }: StoredObject) => {
+    const group = kind === configMaps.kind ? labels?.[gatewayGroupLabel] : undefined;
+    return (group !== undefined && context.withdraw?.(gatewayTlsSecret(swarm.metadata.name, group))) || ensured;
+  };
+  refused = combineResults([refused, await removeUnwanted(context, gatewayComponents, wanted, withdrawCertificate)]);
   for (const object of gatewayPods(input, platform, objects.childrenOf(pods, id))) {
     if (contains(objects.get(pods, idOf(object)), object)) continue;
     // The pod may be gone by now, and then needs nothing.
@@ -82,7 +94,7 @@ function describeLeftOut(input: GatewayInput): EnsureResult {
     banks &&
       `Gateways do not serve ${banks}. Propose change-site with them among this site's institutions, or remove them from the spec.`,
     webhooks &&
-      `Gateways do not call the webhooks of ${webhooks}: with these shards, their Lease has no room for more cursors. Remove a webhook's url.`,
+      `Gateways do not call the webhooks of ${webhooks}: with these shards, their Lease has no room for more cursors. Remove a webhook's url, or move its bank to another group.`,
   ];
   return combineResults(messages.map((message) => (message === "" ? ensured : { kind: "refused", message })));
 }

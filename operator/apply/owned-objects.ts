@@ -3,7 +3,7 @@
  * field that has left the spec makes it differ as much as one that has come. Server-side apply then removes that field.
  */
 import { hash } from "node:crypto";
-import { configMaps, deployments, services, statefulSets } from "../kube/kinds.ts";
+import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
 import { idOf, type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import type { WriteResult, Writer } from "../kube/writer.ts";
 import type { WantedObject } from "../objects/extension.ts";
@@ -103,7 +103,7 @@ export async function removeUnwanted(
 ): Promise<EnsureResult> {
   const { swarm, objects } = context;
   const results: EnsureResult[] = [];
-  for (const kind of [deployments, statefulSets, configMaps, services])
+  for (const kind of [deployments, statefulSets, configMaps, services, podDisruptionBudgets])
     for (const found of objects.childrenOf(kind, idOf(swarm))) {
       const { name, ownerReferences = [], deletionTimestamp } = found.metadata;
       const isOwn = ownerReferences.some(({ uid }) => uid === swarm.metadata.uid);

@@ -7,6 +7,7 @@
 
 import { X509Certificate } from "node:crypto";
 import type { TlsPems } from "../../lib/service/tls-files.ts";
+import { defaultGroup } from "../api/spec/gateway-groups.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { combineResults, type EnsureResult, ensured } from "../apply/ensure-result.ts";
 import type { ApiClient } from "../kube/api-client.ts";
@@ -25,9 +26,9 @@ import {
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { WriteResult, Writer } from "../kube/writer.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
+import { groupCertificates, serviceNames } from "../objects/gateway-groups.ts";
 import { ownedMetadata, userMetadataPatch } from "../objects/metadata.ts";
 import {
-  gatewayName,
   type Holder,
   holders,
   operatorApp,
@@ -44,8 +45,13 @@ import { type Authority, createAuthority, type IssuedCertificate, openAuthority 
 import { type DesiredCertificate, ensureCertificates } from "./cert-manager.ts";
 
 export interface Certificates {
-  /** Ensures that the swarm has certificates that are not about to expire. Rarely calls the API. */
-  readonly ensure: (swarm: StoredObject, spec: ValidatorSwarmSpec, writer: Writer) => Promise<EnsureResult>;
+  /** Ensures that the swarm has certificates that are not about to expire. Rarely calls the API. `pods`: the swarm's. */
+  readonly ensure: (
+    swarm: StoredObject,
+    spec: ValidatorSwarmSpec,
+    writer: Writer,
+    pods?: readonly StoredObject[],
+  ) => Promise<EnsureResult>;
   /** Removes a certificate that the spec no longer needs, by the name of its Secret. What others have made stays. */
   readonly withdraw: (swarm: StoredObject, secret: string, writer: Writer) => Promise<EnsureResult>;
   readonly forget: (swarm: ObjectId) => void;
@@ -100,11 +106,11 @@ export function createCertificates(options: CertificateOptions): Certificates {
   }
 
   return {
-    async ensure(swarm, spec, writer) {
+    async ensure(swarm, spec, writer, pods) {
       const id = idOf(swarm);
       const { name, namespace = "default", uid } = swarm.metadata;
       const validMs = (spec.tls.selfManaged?.validityDays ?? defaultValidityDays) * dayMs;
-      const wanted = desiredCertificates(name, namespace, spec).map((each) => withExtraNames(each, options));
+      const wanted = desiredCertificates(name, namespace, spec, pods).map((each) => withExtraNames(each, options));
       const { issuerRef } = spec.tls;
       const request = JSON.stringify([wanted, validMs, issuerRef, spec.inheritedMetadata]);
       const before = lastChecks.get(id);
@@ -166,12 +172,12 @@ export function desiredCertificates(
   name: string,
   namespace: string,
   spec: ValidatorSwarmSpec,
+  pods: readonly StoredObject[] = [],
 ): readonly DesiredCertificate[] {
-  const gateway = `${gatewayName(name)}.${namespace}`;
   // A client accepts a server by its name, so no certificate has the names of two components.
   const names: Partial<Record<Holder, readonly string[]>> = {
     validator: [`*.${peersService(name)}.${namespace}.svc`],
-    gateway: [gatewayName(name), gateway, `${gateway}.svc`],
+    gateway: serviceNames(name, namespace, defaultGroup),
   };
   return [
     // All are issued at once, because a SwarmCheckpoint, an extension or a shard can be created at any time.
@@ -181,6 +187,7 @@ export function desiredCertificates(
       names: names[holder] ?? [],
     })),
     ...archiverCertificates(name, namespace, spec),
+    ...groupCertificates(name, namespace, spec, pods),
   ];
 }
 

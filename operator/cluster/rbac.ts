@@ -89,6 +89,11 @@ export const swarmPermissions: readonly Permission[] = [
     why: "To run gateways, archivers and extensions.",
   },
   { kind: statefulSets, verbs: applied, why: "To run the netting writer with its volume." },
+  {
+    kind: leases,
+    verbs: ["get", "create", "update"],
+    why: "To copy a webhook's cursors when its bank moves to another group of gateways.",
+  },
   { kind: networkPolicies, verbs: applied, why: "To limit who can connect to validators." },
   {
     kind: secrets,

@@ -133,6 +133,12 @@ export const metricTable = {
     unit: "",
     help: "1 for the state of each SwarmExport.",
   },
+  operator_gateway_group_replicas: {
+    type: "gauge",
+    labels: { swarm: "open", group: "open", state: ["wanted", "ready"] },
+    unit: "",
+    help: "Gateways of each group, with the others as `default`. No series for a swarm without groups.",
+  },
   operator_link_state: {
     type: "gauge",
     labels: { swarm: "open", direction: directions, state: linkStates },

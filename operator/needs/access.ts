@@ -5,6 +5,7 @@ import { keyHashOf, parseAuthority } from "../../protocol/bank-certificates.ts";
 import { hasCallers } from "../../protocol/ledger/state/institutions/access.ts";
 import { isSampleAuthority } from "../api/sample-keys.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
+import { wantedGateways } from "../objects/gateway-groups.ts";
 import type { Check } from "./check.ts";
 
 /** Finds authorities with which no chain may be founded. `now`: ms since the Unix epoch. */
@@ -36,7 +37,7 @@ function findFault(authority: Parameters<typeof parseAuthority>[0], now: number)
  * access later. `hasTrialClient`: whether a trial client will act for the banks that have no `access`.
  */
 export function checkCallers(spec: ValidatorSwarmSpec, hasTrialClient: boolean): readonly Check[] {
-  if (spec.restoreFrom || spec.gateway.replicas === 0) return [];
+  if (spec.restoreFrom || wantedGateways(spec) === 0) return [];
   const bics = spec.genesis.institutions.flatMap(({ bic, access }) =>
     (access ? hasCallers(access) : hasTrialClient) ? [] : bic,
   );

@@ -4,6 +4,7 @@ import { clusterIssuers, configMaps, issuers, leases, secrets, serviceAccounts }
 import type { KubeObject } from "../kube/object-types-and-accessors.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
 import { ungranted } from "../objects/gateway.ts";
+import { groupCertificates, groupsOf } from "../objects/gateway-groups.ts";
 import { servedInstitutions } from "../objects/gateway-placement.ts";
 import { wrappingKeyFiles } from "../objects/mounts.ts";
 import {
@@ -86,6 +87,7 @@ function madeByOperator(input: NeedsInput, objects: readonly KubeObject[]): Read
   const certificates = [
     ...holders.map((holder) => tlsSecretOf(name, holder)),
     ...archiverCertificates(name, namespace, spec).map(({ secret }) => secret),
+    ...groupCertificates(name, namespace, spec).map(({ secret }) => secret),
   ];
   const madeSecrets = [
     ...(issuesCertificates || spec.tls.issuerRef ? certificates : []),
@@ -114,8 +116,9 @@ function unreferred(input: NeedsInput, referred: readonly Need[]): readonly Need
   if (wrappingKeySecretName !== undefined)
     needs.push(needOf({ kind: secrets, name: wrappingKeySecretName, keys: [wrappingKeyFiles.current] }, "validator"));
   if (isReferred(secrets, institutionKeys(name))) needs.push(institutionsSecret(input));
-  if (isReferred(serviceAccounts, webhooksName(name)))
-    needs.push(needOf({ kind: leases, name: webhooksName(name), keys: [] }, "gateway"));
+  for (const webhooks of groupsOf(spec).map((group) => webhooksName(name, group)))
+    if (isReferred(serviceAccounts, webhooks))
+      needs.push(needOf({ kind: leases, name: webhooks, keys: [] }, "gateway"));
   const { issuerRef } = spec.tls;
   // An issuer of another group has a version that only its own controller knows.
   if (issuerRef?.group === issuers.group) {
@@ -125,7 +128,7 @@ function unreferred(input: NeedsInput, referred: readonly Need[]): readonly Need
   return needs;
 }
 
-/** Gateways mount this Secret whole, and their configuration names its files. */
+/** No mount requires a file of this Secret, but the gateways' configuration names them. */
 function institutionsSecret(input: NeedsInput): Need {
   const { swarm, spec, chain } = input;
   const { institutions, delegate } = spec.genesis;

@@ -1,8 +1,10 @@
 /** Reads the gateways' workloads and pods: how many accept payments, and which revision they run. */
 import { inProgress, type Progress, worstOf } from "../api/progress.ts";
+import type { GatewayGroupStatus } from "../api/spec/gateway-groups.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { numberAt, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import type { Gateways, GreenGateway } from "../plan/observed-state-types.ts";
+import { banksOfGroup, groupsOf, hasGroups, isIdle, specOfGroup } from "./gateway-groups.ts";
 import { unservedZones } from "./gateway-placement.ts";
 import {
   type Component,
@@ -10,6 +12,7 @@ import {
   gatewayName,
   greenGatewayName,
   revisionAnnotation,
+  servingComponents,
   swarmLabels,
   webhooksName,
   writerName,
@@ -28,36 +31,57 @@ export function readGateways(
 ): Gateways {
   // The cluster deletes a pod on a lost node after some minutes, but keeps it until its end is confirmed. Only the
   // writer's successor waits for that.
+  const isLost = (pod: StoredObject) => pod.metadata.deletionTimestamp !== undefined && isOnLostNode(pod);
   const pods = around.pods.filter(
-    (pod) => !(componentOf(pod) === "gateway" && pod.metadata.deletionTimestamp !== undefined && isOnLostNode(pod)),
+    (pod) => !(servingComponents.some((each) => each === componentOf(pod)) && isLost(pod)),
   );
   const named = (name: string) => workloads.find(({ metadata }) => metadata.name === name);
-  const serving = named(gatewayName(swarm));
   const green = named(greenGatewayName(swarm));
   const writer = named(writerName(swarm));
-  const scaled = numberAt(serving?.["spec"], "replicas");
-  const unready = (["gateway", "netting-writer"] as const)
+  const groups = groupsOf(spec).map((name) => {
+    const own = specOfGroup(spec, name);
+    const deployment = isIdle(spec, name) ? undefined : named(gatewayName(swarm, name));
+    const service = services.find(({ metadata }) => metadata.name === gatewayName(swarm, name));
+    const scaled = numberAt(deployment?.["spec"], "replicas");
+    const ready = numberAt(deployment?.["status"], "availableReplicas") ?? 0;
+    // An external scaler may own the replica count, but zero counts as a fault when the spec requests gateways.
+    return { name, own, deployment, service, scaled, ready, wanted: scaled || own.gateway.replicas };
+  });
+  // A group that nobody wants to run must not hold up the others' status or a rollout.
+  const active = hasGroups(spec) ? groups.filter(({ wanted }) => wanted > 0) : groups;
+  const serving = active.flatMap(({ deployment }) => deployment ?? []);
+  const unready = [...servingComponents, "netting-writer" as const]
     .flatMap((component) => podsIncludingTerminating(swarm, component, pods))
     // A Deployment keeps the pods that a node has evicted.
     .filter((pod) => !isReady(pod) && !hasEnded(pod));
-  const ofServing = serving && servingProgress(swarm, serving, { ...around, pods });
-  const progress = ofServing && (worstOf([ofServing, writer && writerProgress(writer, around)]) ?? ofServing);
-  const service = services.find(({ metadata }) => metadata.name === gatewayName(swarm));
+  const ofServing = active.map(({ name, deployment }) =>
+    deployment
+      ? servingProgress(webhooksName(swarm, name), deployment, { ...around, pods })
+      : inProgress("PodsMissing", `Deployment ${gatewayName(swarm, name)} does not exist yet.`),
+  );
+  const progress = serving[0] && (worstOf([...ofServing, writer && writerProgress(writer, around)]) ?? ofServing[0]);
+  const revision = serving[0] ? revisionOf(serving[0]) : "";
+  const runsIt = (workload: StoredObject) => isReplaced(workload) && revisionOf(workload) === revision;
+  const isComplete = serving.length > 0 && serving.length === active.length;
+  const describe = ({ name, service, wanted, ready }: (typeof groups)[number]): GatewayGroupStatus => {
+    const [address] = loadBalancerHosts(service);
+    const banks = banksOfGroup(spec, name).length;
+    return { name, banks, replicas: wanted, readyReplicas: ready, ...(address !== undefined && { address }) };
+  };
   return {
-    // An external scaler may own the replica count, but zero counts as a fault when the spec requests gateways.
-    wanted: scaled || spec.gateway.replicas,
-    unservedZones: unservedZones(spec),
-    ready: numberAt(serving?.["status"], "availableReplicas") ?? 0,
-    revision: serving ? revisionOf(serving) : "",
-    replaced:
-      serving !== undefined &&
-      isReplaced(serving) &&
-      (!writer || (isReplaced(writer) && isAvailable(writer) && revisionOf(writer) === revisionOf(serving))),
-    stopped: scaled === 0,
+    wanted: active.reduce((sum, { wanted }) => sum + wanted, 0),
+    unservedZones: [...new Set(active.flatMap(({ own }) => unservedZones(own)))],
+    ready: active.reduce((sum, { ready }) => sum + ready, 0),
+    revision,
+    replaced: isComplete && serving.every(runsIt) && (!writer || (runsIt(writer) && isAvailable(writer))),
+    stopped: isComplete && active.every(({ scaled }) => scaled === 0),
     nodeLost: unready.length > 0 && unready.every(isOnLostNode),
-    awaitsAddress: textAt(service?.["spec"], "type") === "LoadBalancer" && loadBalancerHosts(service).length === 0,
+    awaitsAddress: active.some(
+      ({ service }) => textAt(service?.["spec"], "type") === "LoadBalancer" && loadBalancerHosts(service).length === 0,
+    ),
     progress,
     message: obstacleIn(progress),
+    ...(hasGroups(spec) && { groups: groups.map(describe) }),
     ...(green ? { green: readGreen(green, podsOf(swarm, "green-gateway", pods), around) } : {}),
   };
 }
@@ -88,13 +112,13 @@ function readGreen(deployment: StoredObject, pods: readonly StoredObject[], arou
   };
 }
 
-/** An external scaler may own the number of replicas, but banks need one. */
-function servingProgress(swarm: string, deployment: StoredObject, around: Surroundings): Progress {
+/** An external scaler may own the number of replicas, but banks need one. `account`: that of its webhooks. */
+function servingProgress(account: string, deployment: StoredObject, around: Surroundings): Progress {
   if (numberAt(deployment["spec"], "replicas") === 0)
     return inProgress("ScaledToZero", `Deployment ${deployment.metadata.name} is scaled to zero.`);
   const progress = workloadProgress(deployment, around);
   // The cluster refuses pods whose account is missing, and the operator may not create one.
-  const lacksAccount = progress.message.includes(`serviceaccount "${webhooksName(swarm)}" not found`);
+  const lacksAccount = progress.message.includes(`serviceaccount "${account}" not found`);
   const advice = "Webhooks keep their cursors in a Lease: have an administrator apply manifests/webhooks.yaml.";
   return lacksAccount ? { ...progress, message: `${progress.message} ${advice}` } : progress;
 }

@@ -1,17 +1,19 @@
 /**
- * Builds the objects of the gateway program: a Deployment without volumes behind the banks' Service, another of one
- * gateway while a release is being proven, and the netting writer's StatefulSet. Gateways hold no voting power, so the
- * planner decides only on their revision.
+ * Builds the objects of the gateway program: for each group a Deployment without volumes behind its banks' Service,
+ * another of one gateway while a release is being proven, and the netting writer's StatefulSet. Gateways hold no voting
+ * power, so the planner decides only on their revision.
  */
 
 import { createHash } from "node:crypto";
 import { maxWebhooks } from "../../client/shard-room.ts";
 import { defaultRequests } from "../api/capacity.ts";
+import { defaultGroup } from "../api/spec/gateway-groups.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments, podDisruptionBudgets, services, statefulSets } from "../kube/kinds.ts";
 import { type Kind, type KubeObject, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import { archiveEndpoints } from "./archiver.ts";
+import { groupLabels, groupsByBank, groupsOf, hasGroups, isIdle, keysMount, specOfGroup } from "./gateway-groups.ts";
 import { gatewayZones, servedInstitutions, zonePlacement } from "./gateway-placement.ts";
 import { probesAfterStart } from "./liveness-probe.ts";
 import { ownedMetadata, withGivenAnnotations } from "./metadata.ts";
@@ -26,14 +28,14 @@ import {
 } from "./mounts.ts";
 import {
   configAnnotation,
-  delegateKey,
+  delegateKeyOf,
   gatewayName,
+  gatewayTlsSecret,
   greenGatewayName,
-  institutionKeys,
   institutionsAnnotation,
   revisionAnnotation,
+  servingComponents,
   swarmLabels,
-  tlsSecretOf,
   webhooksName,
   writerName,
 } from "./names.ts";
@@ -60,14 +62,16 @@ export interface GatewayRelease {
 }
 
 /** The components that run the gateway program. */
-export const gatewayComponents = ["gateway", "green-gateway", "netting-writer"] as const;
+export const gatewayComponents = ["gateway", "group-gateway", "green-gateway", "netting-writer"] as const;
 
 /** The differences between gateways that take payments, the one that is being proven, and the netting writer. */
 interface Role {
   readonly component: (typeof gatewayComponents)[number];
   /** Name of its StatefulSet or Deployment. */
   readonly name: string;
-  /** Name of its configuration file in the ConfigMap that all share. */
+  /** The group whose banks, keys and certificate it has. Undefined: all banks, and the default group's certificate. */
+  readonly group: string | undefined;
+  /** Name of its configuration file. Those of roles that take no payments are in the default group's ConfigMap. */
   readonly file: string;
   /** By their names in the pod. */
   readonly ports: {
@@ -83,39 +87,53 @@ interface Role {
 const writerLink = ({ swarm, spec }: GatewayInput, platform: Platform) =>
   spec.gateway.netting && { writerUrl: writerAddress(swarm, platform).url };
 
-function servingRole(input: GatewayInput, platform: Platform): Role {
-  const name = gatewayName(input.swarm.metadata.name);
-  const ports = platform.gatewayPorts(name, input.spec.gateway);
-  return { component: "gateway", name, file: "config.json", ports, netting: writerLink(input, platform) };
+const takesPayments = (component: Role["component"]) => servingComponents.some((each) => each === component);
+
+/** Returns the spec with only the banks of a role. */
+const specOfRole = (spec: ValidatorSwarmSpec, { group }: Pick<Role, "group">) =>
+  group === undefined ? spec : specOfGroup(spec, group);
+
+function servingRole(input: GatewayInput, group: string, platform: Platform): Role {
+  const name = gatewayName(input.swarm.metadata.name, group);
+  const ports = platform.gatewayPorts(name, specOfGroup(input.spec, group).gateway);
+  const component = group === defaultGroup ? "gateway" : "group-gateway";
+  return { component, name, group, file: "config.json", ports, netting: writerLink(input, platform) };
 }
 
-/** The green gateway gets a default port: no client calls it, and on the devnet the spec's port is in use. */
+/**
+ * The green gateway gets a default port: no client calls it, and on the devnet the spec's port is in use. It proves the
+ * release for all groups, with the banks of the first one that has any.
+ */
 function greenRole(input: GatewayInput, platform: Platform): Role {
   const name = greenGatewayName(input.swarm.metadata.name);
   const ports = platform.gatewayPorts(name, {});
-  return { component: "green-gateway", name, file: "green.json", ports, netting: writerLink(input, platform) };
+  const group = groupsOf(input.spec).find((each) => !isIdle(input.spec, each));
+  return { component: "green-gateway", name, group, file: "green.json", ports, netting: writerLink(input, platform) };
 }
 
 /**
  * No Service leads banks to the writer. It still listens for them, as every gateway does, so it keeps their settings:
- * otherwise a bank that dials the pod could pay without screening.
+ * otherwise a bank that dials the pod could pay without screening. It writes for the banks of all groups.
  */
 function writerRole({ swarm, spec }: GatewayInput, platform: Platform): Role {
   const name = writerName(swarm.metadata.name);
   const { clients, metrics } = platform.gatewayPorts(name, {});
   const { port } = writerAddress(swarm, platform);
   const netting = { port, reconciledUntil: spec.gateway.netting?.reconciledUntil };
-  return { component: "netting-writer", name, file: "writer.json", ports: { clients, metrics, writer: port }, netting };
+  const ports = { clients, metrics, writer: port };
+  return { component: "netting-writer", name, group: undefined, file: "writer.json", ports, netting };
 }
 
 /** Builds every object of the gateways, in the order of writing. */
 export function gatewayObjects(input: GatewayInput, platform: Platform): readonly { kind: Kind; object: KubeObject }[] {
   const { swarm, spec, green } = input;
   return [
-    { kind: configMaps, object: buildConfigMap(input, platform) },
-    { kind: services, object: buildService(input, platform) },
-    { kind: podDisruptionBudgets, object: buildDisruptionBudget(input) },
-    { kind: deployments, object: buildServingDeployment(input, platform) },
+    ...groupsOf(spec).flatMap((group) => [
+      { kind: configMaps, object: buildConfigMap(input, group, platform) },
+      { kind: services, object: buildService(input, group, platform) },
+      { kind: podDisruptionBudgets, object: buildDisruptionBudget(input, group) },
+      ...(isIdle(spec, group) ? [] : [{ kind: deployments, object: buildServingDeployment(input, group, platform) }]),
+    ]),
     ...(green ? [{ kind: deployments, object: buildGreenDeployment(input, green, platform) }] : []),
     ...(spec.gateway.netting
       ? [
@@ -135,47 +153,53 @@ export function gatewayPods(
   platform: Platform,
   found: readonly StoredObject[],
 ): readonly KubeObject[] {
-  const { data } = buildConfigMap(input, platform);
-  const config = digestOf(data);
-  const own = gatewayComponents.map((component) => Object.entries(swarmLabels(input.swarm.metadata.name, component)));
-  return found
-    .filter(
-      ({ metadata: { labels, deletionTimestamp } }) =>
-        deletionTimestamp === undefined &&
-        own.some((wanted) => wanted.every(([label, value]) => labels?.[label] === value)),
-    )
-    .map(({ metadata: { name, namespace, uid } }) => {
-      const target = { name, ...(namespace === undefined ? {} : { namespace }), uid };
-      return buildManifest("Pod", { metadata: { ...target, annotations: { [configAnnotation]: config } } });
-    });
+  const swarm = input.swarm.metadata.name;
+  const others = [swarmLabels(swarm, "green-gateway"), swarmLabels(swarm, "netting-writer")];
+  return groupsOf(input.spec).flatMap((group) => {
+    const config = digestOf(buildConfigMap(input, group, platform)["data"]);
+    const own = [groupLabels(swarm, group), ...(group === defaultGroup ? others : [])].map(Object.entries);
+    return found
+      .filter(
+        ({ metadata: { labels, deletionTimestamp } }) =>
+          deletionTimestamp === undefined &&
+          own.some((wanted) => wanted.every(([label, value]) => labels?.[label] === value)),
+      )
+      .map(({ metadata: { name, namespace, uid } }) => {
+        const target = { name, ...(namespace === undefined ? {} : { namespace }), uid };
+        return buildManifest("Pod", { metadata: { ...target, annotations: { [configAnnotation]: config } } });
+      });
+  });
 }
 
 const digestOf = (value: unknown) => createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
 
-const gatewayMetadata = (swarm: StoredObject) =>
-  ownedMetadata(swarm, gatewayName(swarm.metadata.name), swarmLabels(swarm.metadata.name, "gateway"));
+const gatewayMetadata = (swarm: StoredObject, group: string) =>
+  ownedMetadata(swarm, gatewayName(swarm.metadata.name, group), groupLabels(swarm.metadata.name, group));
 
-function buildConfigMap(input: GatewayInput, platform: Platform): KubeObject {
+function buildConfigMap(input: GatewayInput, group: string, platform: Platform): KubeObject {
   const { swarm } = input;
-  const roles = [
-    servingRole(input, platform),
+  const others = [
     ...(input.green ? [greenRole(input, platform)] : []),
     ...(input.spec.gateway.netting ? [writerRole(input, platform)] : []),
   ];
+  const roles = [servingRole(input, group, platform), ...(group === defaultGroup ? others : [])];
   const text = (role: Role) => `${JSON.stringify(configOf(input, role, platform), undefined, 2)}\n`;
   return buildManifest("ConfigMap", {
-    metadata: gatewayMetadata(swarm),
+    metadata: gatewayMetadata(swarm, group),
     data: Object.fromEntries(roles.map((role) => [role.file, text(role)])),
   });
 }
 
-function configOf(input: GatewayInput, { ports, component, netting }: Role, platform: Platform) {
-  const { swarm, spec } = input;
+function configOf(input: GatewayInput, role: Role, platform: Platform) {
+  const { ports, component, netting, group = defaultGroup } = role;
+  const { swarm } = input;
+  const spec = specOfRole(input.spec, role);
   const { name, namespace = "" } = swarm.metadata;
   const secured = platform.tlsSecret(name) !== undefined;
-  const institutions = servedInstitutions(spec).filter(({ bic }) => !ungranted(input).includes(bic));
+  const leftOut = ungranted({ ...input, spec });
+  const institutions = servedInstitutions(spec).filter(({ bic }) => !leftOut.includes(bic));
   const sends = sendsWebhooks(spec, component);
-  const withoutUrl = unpushed(input);
+  const withoutUrl = unpushedOfGroup({ ...input, spec });
   return {
     listen: {
       host: platform.bindAddress,
@@ -184,10 +208,11 @@ function configOf(input: GatewayInput, { ports, component, netting }: Role, plat
       ...(secured ? { tls: clientTls(spec) } : {}),
     },
     ...validatorsOf(input, platform),
-    archives: archiveEndpoints(swarm, spec, platform),
+    // A payment that a bank receives is kept in its sender's zone, whichever group the sender is in.
+    archives: archiveEndpoints(swarm, input.spec, platform),
     ...(input.shards?.length ? { shards: input.shards, readyWithAllChains: component === "green-gateway" } : {}),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
-    institutions: institutions.map(({ bic, webhook, screening, ...settings }) => ({
+    institutions: institutions.map(({ bic, webhook, screening, group: _, ...settings }) => ({
       bic,
       keyFile: `${relativePath("keys")}/${bic}.hex`,
       ...settings,
@@ -206,18 +231,27 @@ function configOf(input: GatewayInput, { ports, component, netting }: Role, plat
           },
         }),
     })),
+    ...(takesPayments(component) && hasGroups(spec) && { elsewhere: servicesOfOthers(input, group) }),
     ...(spec.gateway.schemeReleases && { schemeReleases: spec.gateway.schemeReleases }),
     // The file may appear later. Its key signs only for institutions that have named it on the chain.
-    delegateKeyFile: `${relativePath("keys")}/${delegateKey}.hex`,
+    delegateKeyFile: `${relativePath("keys")}/${delegateKeyOf(group)}.hex`,
     ...(component === "netting-writer" && { dataDir: relativePath("data") }),
     netting,
     metrics: { host: platform.bindAddress, port: ports.metrics },
     log: { level: spec.monitoring.logLevel },
     allowInsecureInstitutionHeader: platform.trustsCallers,
-    zones: gatewayZones(input.serving.spec),
-    ...(sends && { webhookLease: { namespace, name: webhooksName(name), kubeconfig: platform.kubeconfig } }),
+    zones: gatewayZones(specOfRole(input.serving.spec, role)),
+    ...(sends && { webhookLease: { namespace, name: webhooksName(name, group), kubeconfig: platform.kubeconfig } }),
   };
 }
+
+/** Returns the Service of each bank that another group serves, by BIC. */
+const servicesOfOthers = ({ swarm, spec }: GatewayInput, group: string) =>
+  Object.fromEntries(
+    [...groupsByBank(spec)].flatMap(([bic, its]) =>
+      its === group ? [] : [[bic, gatewayName(swarm.metadata.name, its)]],
+    ),
+  );
 
 /**
  * Returns the BICs in the spec that the chain has not given to this site. Gateways leave them out, because other sites
@@ -234,15 +268,18 @@ export function ungranted({
   return servedInstitutions(spec).flatMap(({ bic }) => (own.institutions.includes(bic) ? [] : bic));
 }
 
-/** Returns the BICs of the last webhooks in the spec, for which there is no room. No gateway would start with them. */
-export function unpushed({ spec, shards = [] }: Pick<GatewayInput, "spec" | "shards">): readonly string[] {
+/** Returns the BICs of each group's last webhooks, for which its Lease has no room. No gateway would start with them. */
+export const unpushed = ({ spec, shards }: Pick<GatewayInput, "spec" | "shards">): readonly string[] =>
+  groupsOf(spec).flatMap((group) => unpushedOfGroup({ spec: specOfGroup(spec, group), shards }));
+
+function unpushedOfGroup({ spec, shards = [] }: Pick<GatewayInput, "spec" | "shards">): readonly string[] {
   const pushed = spec.gateway.institutions.flatMap(({ bic, webhook }) => (webhook?.url ? bic : []));
   return pushed.slice(maxWebhooks(shards.map((entry) => textAt(entry, "name"))));
 }
 
 /** Only the gateways behind the Service call banks, so that only they need the Lease and a token for it. */
 const sendsWebhooks = ({ gateway }: ValidatorSwarmSpec, component: Role["component"]) =>
-  component === "gateway" && gateway.institutions.some(({ webhook }) => webhook);
+  takesPayments(component) && gateway.institutions.some(({ webhook }) => webhook);
 
 /** The certificate that gateways show to banks: their own, unless the spec names another. */
 function clientTls({ gateway: { tls } }: ValidatorSwarmSpec) {
@@ -250,15 +287,16 @@ function clientTls({ gateway: { tls } }: ValidatorSwarmSpec) {
   return { cert, key };
 }
 
-function buildService(input: GatewayInput, platform: Platform): KubeObject {
-  const { swarm, spec } = input;
+function buildService(input: GatewayInput, group: string, platform: Platform): KubeObject {
+  const { swarm } = input;
+  const spec = specOfGroup(input.spec, group);
   const { name } = swarm.metadata;
-  const ports = platform.gatewayPorts(gatewayName(name), spec.gateway);
+  const ports = platform.gatewayPorts(gatewayName(name, group), spec.gateway);
   return buildManifest("Service", {
-    metadata: withGivenAnnotations(gatewayMetadata(swarm), spec.gateway.service.annotations),
+    metadata: withGivenAnnotations(gatewayMetadata(swarm, group), spec.gateway.service.annotations),
     spec: {
       ...reachabilityOf(spec.gateway.service),
-      selector: swarmLabels(name, "gateway"),
+      selector: groupLabels(name, group),
       ports: [
         { name: "clients", port: ports.clients, targetPort: "clients" },
         // The gateway terminates TLS itself: a mesh must not infer plaintext gRPC from the name.
@@ -269,33 +307,38 @@ function buildService(input: GatewayInput, platform: Platform): KubeObject {
 }
 
 /** Lets a drain evict one gateway at a time, even if it is the only one: otherwise the drain would never end. */
-function buildDisruptionBudget({ swarm }: GatewayInput): KubeObject {
+function buildDisruptionBudget({ swarm }: GatewayInput, group: string): KubeObject {
   const { name } = swarm.metadata;
   return buildManifest("PodDisruptionBudget", {
-    metadata: gatewayMetadata(swarm),
-    spec: { maxUnavailable: 1, selector: { matchLabels: swarmLabels(name, "gateway") } },
+    metadata: gatewayMetadata(swarm, group),
+    spec: { maxUnavailable: 1, selector: { matchLabels: groupLabels(name, group) } },
   });
 }
 
 /** Spreads gateways over zones and nodes, so that the loss of one does not take all of them. */
-function spreadOf({ gateway, placement }: ValidatorSwarmSpec, component: Role["component"]) {
+function spreadOf(
+  { gateway, placement }: ValidatorSwarmSpec,
+  component: Role["component"],
+  labels: Workload["labels"],
+) {
   const evenly = { maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" } as const;
   const keys = new Set([placement.topologyKey, "kubernetes.io/hostname"]);
   const constraints =
     gateway.podTemplate.topologySpreadConstraints ?? [...keys].map((topologyKey) => ({ topologyKey, ...evenly }));
   // A new pod starts beside those that it replaces. If they counted, the new ones could end up in one zone.
+  const peers = { ...(labels && { labelSelector: { matchLabels: labels } }), matchLabelKeys: ["pod-template-hash"] };
   return constraints.map((each) =>
-    component === "gateway" && !("labelSelector" in each) ? { ...each, matchLabelKeys: ["pod-template-hash"] } : each,
+    takesPayments(component) && !("labelSelector" in each) ? { ...each, ...peers } : each,
   );
 }
 
 /** The gateways that take payments. An update ends a pod only once its successor is ready, and so keeps the capacity. */
-function buildServingDeployment(input: GatewayInput, platform: Platform): KubeObject {
+function buildServingDeployment(input: GatewayInput, group: string, platform: Platform): KubeObject {
   const { serving } = input;
   return buildDeployment(
-    workloadOf(input, serving, servingRole(input, platform), platform),
+    workloadOf(input, serving, servingRole(input, group, platform), platform),
     {
-      replicas: input.spec.hibernate ? 0 : serving.spec.gateway.replicas,
+      replicas: input.spec.hibernate ? 0 : specOfGroup(serving.spec, group).gateway.replicas,
       strategy: { type: "RollingUpdate", rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } },
     },
     { [revisionAnnotation]: serving.revision },
@@ -340,24 +383,24 @@ const podNameEnv = { name: "POD_NAME", valueFrom: { fieldRef: { fieldPath: "meta
 
 function workloadOf(
   { swarm, directory }: GatewayInput,
-  { spec }: GatewayRelease,
-  { component, name, file, ports, netting }: Role,
+  release: GatewayRelease,
+  role: Role,
   platform: Platform,
 ): Workload {
+  const { component, name, file, ports, netting, group = defaultGroup } = role;
+  const spec = specOfRole(release.spec, role);
   const swarmName = swarm.metadata.name;
   const traced = tracingEnv(spec);
-  const keys = {
-    volumes: [{ name: "keys", secret: { secretName: institutionKeys(swarmName) } }],
-    volumeMounts: [{ name: "keys", mountPath: mountPath("keys"), readOnly: true }],
-  };
+  const labels = component === "group-gateway" ? groupLabels(swarmName, group) : undefined;
   return {
     swarm,
     component,
     name,
+    ...(labels && { labels }),
     annotations: restartAnnotations(spec, ungranted({ swarm, spec, directory }), { component, netting }),
     template: {
       ...spec.gateway.podTemplate,
-      topologySpreadConstraints: spreadOf(spec, component),
+      topologySpreadConstraints: spreadOf(spec, component, labels),
       ...(forbidsSidecars(spec) && { sidecars: undefined }),
     },
     access: spec,
@@ -371,18 +414,18 @@ function workloadOf(
       readinessProbe: { httpGet: { path: "/readyz", port: "metrics" }, periodSeconds: 1, timeoutSeconds: 5 },
       ...probesAfterStart("metrics"),
       // Gives load balancers time to stop sending clients here before the process ends.
-      ...(component === "gateway" && { lifecycle: { preStop: { sleep: { seconds: 5 } } } }),
+      ...(takesPayments(component) && { lifecycle: { preStop: { sleep: { seconds: 5 } } } }),
     },
     requests: defaultRequests(spec).gateway,
     mounts: [
-      configMount(gatewayName(swarmName)),
-      keys,
-      ...certificateMounts(spec, platform.tlsSecret(swarmName) && tlsSecretOf(swarmName, "gateway")),
+      configMount(takesPayments(component) ? name : gatewayName(swarmName)),
+      keysMount(swarmName, release.spec, role.group),
+      ...certificateMounts(spec, platform.tlsSecret(swarmName) && gatewayTlsSecret(swarmName, group)),
     ],
     outgoing: { settings: spec.outgoing, kmsRoleArn: spec.outgoing?.kms?.gatewayRoleArn },
     placements: [zonePlacement(spec)],
     // The name is fixed: an editor of the spec must not get the token of an account of their choice.
-    tokenAccount: sendsWebhooks(spec, component) ? webhooksName(swarmName) : undefined,
+    tokenAccount: sendsWebhooks(spec, component) ? webhooksName(swarmName, group) : undefined,
   };
 }
 
@@ -394,7 +437,7 @@ function restartAnnotations(
 ) {
   const isWriter = component === "netting-writer";
   const settings = spec.gateway.institutions.map((each) =>
-    JSON.stringify(isWriter ? { ...each, webhook: undefined } : each),
+    JSON.stringify(isWriter ? { ...each, webhook: undefined, group: undefined } : each),
   );
   settings.push(...leftOut);
   if (netting) settings.push(JSON.stringify(netting));

@@ -1,4 +1,5 @@
 /** Names and labels of a swarm's objects, and how to find an object's swarm, seat and generation from them. */
+import { defaultGroup } from "../api/spec/gateway-groups.ts";
 import {
   type KubeObject,
   type ObjectId,
@@ -140,11 +141,12 @@ export const managedSelector = `${managedByLabel}=${operatorName}`;
 
 /**
  * The components of a swarm, each with the name of its pods' own container. A `green-gateway` belongs to a release that
- * is being proven, and no Service selects it.
+ * is being proven, and no Service selects it. A `group-gateway` belongs to one of `spec.gateway.groups`.
  */
 export const containerOfComponent = {
   validator: "validator",
   gateway: "gateway",
+  "group-gateway": "gateway",
   "green-gateway": "gateway",
   "netting-writer": "gateway",
   checkpoint: "checkpoint",
@@ -154,6 +156,9 @@ export const containerOfComponent = {
   "netting-agent": "netting",
 } as const;
 export type Component = keyof typeof containerOfComponent;
+
+/** The gateways that take payments. */
+export const servingComponents = ["gateway", "group-gateway"] as const;
 
 /** Labels of every object of a swarm. */
 export const swarmLabels = (swarm: string, component: Component): Readonly<Record<string, string>> => ({
@@ -210,7 +215,13 @@ export const auditedCommandsName = (swarm: string) => `${swarm}-commands`;
 export const lockName = (swarm: string) => `${swarm}-disruption-lock`;
 /** ConfigMap that records what pods of a revision are made from. */
 export const revisionName = (swarm: string, revision: string) => `${swarm}-revision-${revision}`;
-export const gatewayName = (swarm: string) => `${swarm}-gateway`;
+const ofGroup = (name: string, group: string) => (group === defaultGroup ? name : `${name}-${group}`);
+/** The Deployment, Service, ConfigMap and disruption budget of a group of gateways. */
+export const gatewayName = (swarm: string, group = defaultGroup) => ofGroup(`${swarm}-gateway`, group);
+/** Secret with a group's certificate; same files as in `tlsSecretOf`. */
+export const gatewayTlsSecret = (swarm: string, group: string) => `${gatewayName(swarm, group)}-tls`;
+/** On the objects of one of `spec.gateway.groups`: its name. */
+export const gatewayGroupLabel = qualified("gateway-group");
 export const greenGatewayName = (swarm: string) => `${swarm}-gateway-green`;
 /** The netting writer's StatefulSet and Service. */
 export const writerName = (swarm: string) => `${swarm}-writer`;
@@ -240,9 +251,11 @@ export const institutionKeys = (swarm: string) => `${swarm}-institutions`;
 export const trialClientFiles = { cert: "client.crt", key: "client.key" } as const;
 /** Name of the gateways' own key in that Secret, beside the institutions' BICs. */
 export const delegateKey = "delegate";
+/** The same for a group, which must not get a key that signs for the others' banks. */
+export const delegateKeyOf = (group: string) => ofGroup(delegateKey, group);
 
 /** The Lease of the webhooks, and the ServiceAccount that may use it (manifests/webhooks.yaml). */
-export const webhooksName = (swarm: string) => `${swarm}-webhooks`;
+export const webhooksName = (swarm: string, group = defaultGroup) => ofGroup(`${swarm}-webhooks`, group);
 /** The archivers' headless Service, and the prefix of their other objects. */
 export const archiveName = (swarm: string) => `${swarm}-archive`;
 /** On archivers' pods: their host name. */
@@ -274,7 +287,8 @@ export function isSecretOf(swarm: string, secret: string): boolean {
   const keys = [operatorKeySecret, institutionKeys, wrappingKeySecret, operatorTlsSecret].map((of) => of(swarm));
   const certificates = holders.map((holder) => tlsSecretOf(swarm, holder));
   const isOfArchiver = secret.startsWith(`${archiveName(swarm)}-`) && secret.endsWith("-tls");
-  return isOfArchiver || [...keys, ...certificates].includes(secret);
+  const isOfGroup = secret.startsWith(`${gatewayName(swarm)}-`) && secret.endsWith("-tls");
+  return isOfArchiver || isOfGroup || [...keys, ...certificates].includes(secret);
 }
 
 /** Returns `eu-0` for the identity `eu-0-g2`. */

@@ -62,7 +62,7 @@ export function networkPolicyObject(
 }
 
 /** Includes the gateways that banks run themselves. */
-function gatewaysOf(swarm: string, { links }: ValidatorSwarmSpec) {
+function gatewaysOf(swarm: string, { links, gateway }: ValidatorSwarmSpec) {
   const hub = links?.[0]?.hub.swarm ?? swarm;
   const gateways = podsOf({ "app.kubernetes.io/name": "validator-swarm", "app.kubernetes.io/component": "gateway" });
   return [
@@ -70,6 +70,8 @@ function gatewaysOf(swarm: string, { links }: ValidatorSwarmSpec) {
     { ...namespaceWith({ [gatewaysLabel]: "true" }), ...gateways },
     podsOf(swarmLabels(hub, "green-gateway")),
     podsOf(swarmLabels(hub, "netting-writer")),
+    // A shard's spec does not say whether its hub has groups.
+    ...(links || gateway.groups ? [podsOf(swarmLabels(hub, "group-gateway"))] : []),
   ];
 }
 

@@ -42,6 +42,8 @@ const elsewhere: Readonly<Record<string, string>> = {
   restoreFrom: "e2e/faults/restore.e2e.ts",
   "links[].name": "e2e/extensions/links/operator.e2e.ts",
   "objectStores[].name": "operator/api/testing/invalid-object-stores.ts: other fields refer to it.",
+  "gateway.groups[]": "operator/objects/gateway-groups.test.ts",
+  "gateway.institutions[].group": "operator/objects/gateway-groups.test.ts: it names one of the groups.",
   "archive.zones[]": "operator/objects/archiver.test.ts",
   "outgoing.trustedAuthorities[].configMapName": "operator/objects/outgoing.test.ts: it excludes `secretName`.",
   "outgoing.kms.archiverRoleArn":

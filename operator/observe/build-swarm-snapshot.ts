@@ -18,7 +18,7 @@ import {
   statefulSets,
   validatorSwarms,
 } from "../kube/kinds.ts";
-import { idOf, type Kind, objectId, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
+import { idOf, type Kind, numberAt, objectId, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
 import { archiverHosts, archiversReachingOut } from "../objects/archiver.ts";
 import { readBudget } from "../objects/disruption-budget.ts";
 import { readGateways } from "../objects/gateway-status.ts";
@@ -34,6 +34,7 @@ import {
   readRolloutCommand,
   replacedOf,
   restartOf,
+  servingComponents,
   swarmFinalizer,
 } from "../objects/names.ts";
 import { outOfServiceAmong, readNode } from "../objects/node.ts";
@@ -216,10 +217,11 @@ function gatewayKeysObstacle(
   workloads: readonly StoredObject[],
   around: Surroundings & ReachInput,
 ): Progress | undefined {
-  const serving = workloads.find((each) => componentOf(each) === "gateway");
+  const serving = workloads.filter((each) => servingComponents.some((component) => component === componentOf(each)));
   // The spec does not say which keys are in KMS, but an identity is given for nothing else.
   const hasIdentity = (outgoing?.kms?.gatewayRoleArn ?? gateway.podTemplate.serviceAccountName) !== undefined;
-  return serving && gateway.replicas > 0 ? reachObstacle("Gateway", serving, hasIdentity, around) : undefined;
+  const running = serving.filter((each) => numberAt(each["spec"], "replicas") !== 0);
+  return worstOf(running.map((each) => reachObstacle("Gateway", each, hasIdentity, around)));
 }
 
 function archiversProgress(

@@ -10,6 +10,7 @@ import { checkValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-s
 import type { ObjectCache } from "../kube/informers.ts";
 import { validatorSwarms } from "../kube/kinds.ts";
 import { idOf, type ObjectId, objectId, type StoredObject } from "../kube/object-types-and-accessors.ts";
+import { groupsOf, specOfGroup } from "../objects/gateway-groups.ts";
 import type { Validators } from "./validator-client-interface.ts";
 
 /** Undefined for a swarm that is no shard. */
@@ -72,7 +73,10 @@ export function inheritFromHub({ objects, swarm, spec, validators }: FoundingCon
   const hub = findHub(objects, swarm, link);
   if (hub.kind === "obstacle") return { kind: "missing", reason: hub.message } as const;
   const names = [...shardsOf(objects, hub.id).keys()];
-  const noRoom = checkRoomForShards(names.slice(0, names.indexOf(link.name) + 1), hub.spec.gateway.institutions);
+  const linked = names.slice(0, names.indexOf(link.name) + 1);
+  const noRoom = groupsOf(hub.spec)
+    .map((group) => checkRoomForShards(linked, specOfGroup(hub.spec, group).gateway.institutions))
+    .find(Boolean);
   if (noRoom)
     return { kind: "missing", reason: `The gateways of ${link.hub.swarm} have no room for it: ${noRoom}` } as const;
   const { anchor } = trustAnchorFile(validators.anchor(hub.id)) ?? {};

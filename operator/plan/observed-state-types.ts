@@ -10,6 +10,7 @@ import type { Roles } from "../../protocol/ledger/state/membership/region-roles.
 import type { Site, SiteProfile } from "../../protocol/ledger/state/membership/site.ts";
 import type { Window } from "../analysis/measurement-window-types.ts";
 import type { Progress } from "../api/progress.ts";
+import type { GatewayGroupStatus } from "../api/spec/gateway-groups.ts";
 import type { PublicKeys, Transaction } from "./governance-transaction-types.ts";
 import type { ApiStatus, OperatorState, Planned } from "./status-form.ts";
 
@@ -458,6 +459,8 @@ export interface Gateways {
   readonly progress?: Progress | undefined;
   /** The cluster's words on why a gateway is not ready; "" when all are. */
   readonly message: string;
+  /** Absent without groups. The other fields are of all groups together. */
+  readonly groups?: readonly GatewayGroupStatus[];
   /** A gateway of a release that is being proven; it takes no payments. */
   readonly green?: GreenGateway | undefined;
 }

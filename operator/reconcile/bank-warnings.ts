@@ -1,6 +1,7 @@
 /**
  * Says in `GatewaysAvailable` which banks the gateways cannot serve. A bank's own order can cause that, so it changes
- * neither `Ready` nor `Stalled`: otherwise one bank could fail everybody's Helm upgrades.
+ * neither `Ready` nor `Stalled`: otherwise one bank could fail everybody's Helm upgrades. A group without a ready
+ * gateway leaves the swarm ready for the others too.
  */
 
 import { listNames } from "../../lib/list-names.ts";
@@ -22,8 +23,22 @@ export function withBankWarnings(
   now: number,
 ): ValidatorSwarmStatus {
   const uncallable = `Nobody can call for ${listNames(withoutAccess)}, because the chain has no access for them. Each bank grants it with the order grant-access (docs/operations/controls.md).`;
-  const warnings = [
+  const down = status.gatewayGroups?.flatMap(({ name, replicas, readyReplicas }) =>
+    replicas > 0 && readyReplicas === 0 ? name : [],
+  );
+  const faults = [
+    ...(down?.length
+      ? [
+          {
+            reason: "GroupUnavailable",
+            message: `These groups have no ready gateway, so their banks cannot pay: ${listNames(down)}.`,
+          },
+        ]
+      : []),
     ...(stopped ? [{ reason: "BankCannotSend", message: stopped }] : []),
+  ];
+  const warnings = [
+    ...faults,
     ...(unpushed ? [{ reason: notPermitted, message: unpushed }] : []),
     ...(withoutAccess.length > 0 ? [{ reason: "BankWithoutAccess", message: uncallable }] : []),
   ];
@@ -36,8 +51,8 @@ export function withBankWarnings(
       .join(" ")
       .slice(0, 32_768);
     if (each.status !== "True") return { ...each, message };
-    const reason = stopped || isRoutine(each) ? first.reason : each.reason;
-    const finding = { type: each.type, status: stopped ? "False" : "True", reason, message } as const;
+    const reason = faults.length > 0 || isRoutine(each) ? first.reason : each.reason;
+    const finding = { type: each.type, status: faults.length > 0 ? "False" : "True", reason, message } as const;
     return conditionOf(before?.conditions ?? [], finding, status.observedGeneration, now);
   });
   return { ...status, conditions };

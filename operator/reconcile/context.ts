@@ -9,6 +9,7 @@ import type { ServedChains } from "../apply/served-chains.ts";
 import type { Finding, StatusWrite, StatusWriter } from "../apply/status-writer.ts";
 import type { WrappingKeys } from "../apply/wrapping-key-secret.ts";
 import type { Certificates } from "../certificates/swarm-certificates.ts";
+import type { ApiClient } from "../kube/api-client.ts";
 import type { Clock } from "../kube/clock.ts";
 import type { Run } from "../kube/controller-runtime.ts";
 import type { ObjectId, StoredObject } from "../kube/object-types-and-accessors.ts";
@@ -27,6 +28,8 @@ export interface ReconcileOptions {
   readonly clock: Clock;
   readonly seesNodes: boolean;
   readonly keys: Keys;
+  /** For the webhooks' Leases, which no cache watches. */
+  readonly api: ApiClient;
   /** Present on platforms with certificates that the operator issues. */
   readonly certificates?: Certificates | undefined;
   /** Absent where validators are models, which have no keys to wrap. */

@@ -49,7 +49,9 @@ export async function ensureResources(
   }
   const isRecorded = unrecorded === undefined || !Object.values(observed.planned.gateways).includes(unrecorded);
   const shards = gatewayShards(context.run, shared);
-  const served = { ...shared, spec: withInstitutions(spec, permitted.institutions) };
+  const withdraw = (secret: string) => context.options.certificates?.withdraw(shared.swarm, secret, shared.writer);
+  const leases = { api: context.options.api, signal: context.run.signal };
+  const served = { ...shared, spec: withInstitutions(spec, permitted.institutions), withdraw, leases };
   const claimed = (await context.options.servedChains?.claim(shared)) ?? ensured;
   const gateways =
     claimed.kind === "ensured" && ((isCurrent && isRecorded) || spec.hibernate)
@@ -64,7 +66,6 @@ export async function ensureResources(
   const restored = await reconcileRestore({ ...shared, ...observed.restoreInput });
   const identities = snapshot.volumes.map(({ name }) => name).sort();
   const chain = { genesis: new TextDecoder().decode(genesis), anchor: startingAnchor(context), identities };
-  const withdraw = (secret: string) => context.options.certificates?.withdraw(shared.swarm, secret, shared.writer);
   const archived = { ...settled, spec: withServedZones(settled.spec, permitted.institutions) };
   const archivers = await ensureArchivers(archived, chain, withdraw);
   const relayer = isCurrent || spec.hibernate ? await ensureRelayer(context.run, shared, reachable) : ensured;

@@ -68,7 +68,7 @@ export function permitGateways(
     else if (!isChanged) unpushed.push(`A webhook of ${bic} is not called. ${finding}`);
   }
   return {
-    institutions: keepHeld(spec.gateway.institutions, running ?? [], held),
+    institutions: keepHeld(spec, running ?? [], held),
     message: summarize(edits),
     stopped: summarize(stopped),
     unpushed: summarize(unpushed),
@@ -80,11 +80,21 @@ function summarize(findings: readonly string[]): string {
   return [...findings.slice(0, maxExplained), ...(more > 0 ? [`${more} more banks are affected.`] : [])].join(" ");
 }
 
-/** A held entry keeps its place, because the order decides which zones and webhooks have room. */
-function keepHeld(wanted: Entries, running: Entries, held: ReadonlySet<string>): Entries {
-  const kept = running.filter(({ bic }) => held.has(bic));
+/**
+ * A held entry keeps its place, because the order decides which zones and webhooks have room. Its group is the spec's,
+ * which no control covers, and the former one may be gone.
+ */
+function keepHeld({ genesis, gateway }: ValidatorSwarmSpec, running: Entries, held: ReadonlySet<string>): Entries {
+  const wanted = gateway.institutions;
+  const kept = running.filter(({ bic }) => held.has(bic)).map(({ group: _, ...settings }) => settings);
+  const isOfGenesis = (bic: string) => genesis.institutions.some((each) => each.bic === bic);
+  function formerEntry({ bic, group }: Entries[number]): Entries {
+    const former = kept.find((each) => each.bic === bic);
+    if (group !== undefined) return former || isOfGenesis(bic) ? [{ ...former, bic, group }] : [];
+    return former ? [former] : [];
+  }
   return [
-    ...wanted.flatMap((each) => (held.has(each.bic) ? kept.filter(({ bic }) => bic === each.bic) : [each])),
+    ...wanted.flatMap((each) => (held.has(each.bic) ? formerEntry(each) : [each])),
     ...kept.filter(({ bic }) => !wanted.some((each) => each.bic === bic)),
   ];
 }

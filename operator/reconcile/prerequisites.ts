@@ -7,6 +7,7 @@ import type { KeyRequest, KeyResult, Keys } from "../apply/read-key-secrets.ts";
 import { quoteAll } from "../apply/rejected-request-tracker.ts";
 import { recordRevision } from "../apply/revisions.ts";
 import type { Finding } from "../apply/status-writer.ts";
+import { pods } from "../kube/kinds.ts";
 import type { ObjectId } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { withServedZones } from "../objects/archiver.ts";
@@ -77,8 +78,9 @@ export async function ensurePrerequisites(
   const archived = withServedZones(spec, observed.permitted.institutions);
   // Certificates come before the pods and requests that use them. A paused swarm gets them too, because that disturbs
   // no pod.
+  const running = context.run.objects.childrenOf(pods, context.run.id);
   const certified =
-    deleting || !options.certificates ? ensured : await options.certificates.ensure(object, archived, writer);
+    deleting || !options.certificates ? ensured : await options.certificates.ensure(object, archived, writer, running);
   if (certified.kind === "failed" && !observed.genesis) return retryAfter(certified);
   if (certified.kind === "refused") missing.push({ reason: "CertificateMissing", message: certified.message });
   const { wrappingKey } = observed.snapshot;

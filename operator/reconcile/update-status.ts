@@ -62,6 +62,7 @@ export async function updateStatus(
     ...withReleases(toStatus(planned.status, snapshot, selectorOf(object.metadata.name)), observed),
     ...trackWaking(before, observed.desired.hibernate, now),
     chainId: observed.chainId,
+    ...(snapshot.gateways?.groups && !observed.desired.hibernate && { gatewayGroups: [...snapshot.gateways.groups] }),
     ...(observed.image !== undefined && { image: observed.image, release: releaseOf(observed.image) }),
   };
   const last = before?.governance;

@@ -136,8 +136,8 @@ export function dataFolderOf(directory: string, pod: string): string {
 }
 
 export class Gateway extends Pod {
-  constructor(host: PodHost, ordinal: number) {
-    super(host, () => `${gatewayName(host.site.name)}-${ordinal}`);
+  constructor(host: PodHost, ordinal: number, group?: string) {
+    super(host, () => `${gatewayName(host.site.name, group)}-${ordinal}`);
   }
 
   /** Where banks call it. */

@@ -13,10 +13,12 @@ import { addSwarm, type DevnetSite, type SiteOptions, saveCredentials, startSite
 import { waitUntilReady } from "../../devnet/wait-for-swarm-ready.ts";
 import type { TlsPems } from "../../lib/service/tls-files.ts";
 import { type ProcessResult, runProcess } from "../../lib/testing/run-process.ts";
+import { defaultGroup } from "../../operator/api/spec/gateway-groups.ts";
 import type { ValidatorSwarmStatus } from "../../operator/api/status.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { type JsonRecord, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { mainContainerName } from "../../operator/objects/containers.ts";
+import { groupsByBank, specOfGroup } from "../../operator/objects/gateway-groups.ts";
 import { type Component, tlsSubjectOf } from "../../operator/objects/names.ts";
 import { type Bank, openBank } from "../bank/bank.ts";
 import { waitForCondition } from "../wait.ts";
@@ -52,8 +54,9 @@ export interface SwarmOptions extends Partial<Omit<SiteOptions, "manifest" | "di
 }
 
 interface SwarmPods {
-  readonly gateway: (ordinal: number) => Gateway;
-  readonly gateways: () => readonly Gateway[];
+  /** Without a group, these two return the default gateways. */
+  readonly gateway: (ordinal: number, group?: string) => Gateway;
+  readonly gateways: (group?: string) => readonly Gateway[];
   /** Takes a seat's name, or its position in `view.seats`. */
   readonly validator: (seat: number | string) => Validator;
   readonly validators: () => readonly Validator[];
@@ -92,7 +95,7 @@ export interface Swarm
   /** The gateways' certificate for validators as PEM, and as paths. It counts for nothing at a gateway. */
   readonly tls: TlsPems;
   readonly tlsFiles: ReturnType<typeof saveCredentials>;
-  /** Returns a bank that uses all gateways, and is closed with the swarm. */
+  /** Returns a bank that uses all gateways of its present group, and is closed with the swarm. */
   readonly bank: (bic: string) => Bank;
   /** Runs `swarm ARGS` against this cluster, in its directory. */
   readonly cli: (...args: readonly string[]) => Promise<ProcessResult>;
@@ -222,7 +225,7 @@ async function openSwarm(
   function bank(bic: string): Bank {
     if (!banks.has(bic)) {
       const index = observer.view.swarm.spec.genesis.institutions.findIndex((each) => each.bic === bic);
-      const gateways = () => pods.gateways().map(({ url }) => url);
+      const gateways = () => pods.gateways(groupsByBank(observer.view.swarm.spec).get(bic)).map(({ url }) => url);
       const opened = openBank({ bic, tls: index < 0 ? trial : site.gateway(index).tls, gateways, bankOf: bank });
       banks.set(bic, resources.use(opened));
     }
@@ -280,7 +283,7 @@ function podsOf(host: PodHost): SwarmPods {
   const { observer } = host;
   const { view } = observer;
   const pod = (name: string) => new Pod(host, () => name);
-  const gateway = (ordinal: number) => new Gateway(host, ordinal);
+  const gateway = (ordinal: number, group?: string) => new Gateway(host, ordinal, group);
   const componentOf = (name: string) => observer.pod(name)?.metadata.labels?.["app.kubernetes.io/component"];
   function validator(seat: number | string): Validator {
     const name = typeof seat === "string" ? seat : view.seats[seat]?.name;
@@ -291,7 +294,10 @@ function podsOf(host: PodHost): SwarmPods {
     pod,
     gateway,
     validator,
-    gateways: () => Array.from({ length: view.swarm.spec.gateway.replicas }, (_, ordinal) => gateway(ordinal)),
+    gateways(group = defaultGroup) {
+      const { replicas } = specOfGroup(view.swarm.spec, group).gateway;
+      return Array.from({ length: replicas }, (_, ordinal) => gateway(ordinal, group));
+    },
     validators: () => view.seats.map(({ name }) => validator(name)),
     pods: (component) =>
       observer

@@ -48,6 +48,8 @@ const swarm = "{{ $labels.swarm }}";
 const condition = (name: string) =>
   `max by (swarm) (${of("operator_swarm_condition", { condition: name, status: "False" })})`;
 const webhookLag = `max by (swarm, bic) (${of("gateway_webhook_lag_blocks")})`;
+const groupReplicas = (state: "wanted" | "ready") =>
+  `max by (swarm, group) (${of("operator_gateway_group_replicas", { state })})`;
 const noQuorum = of("operator_swarm_condition", { condition: "QuorumAvailable", status: ["False", "Unknown"] });
 
 export const alerts: readonly Alert[] = [
@@ -132,6 +134,15 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     forMinutes: 2,
     summary: `No gateway of ${swarm} takes payments`,
     description: "Banks can neither send payments nor learn their outcomes.",
+  },
+  {
+    alert: "GatewayGroupUnavailable",
+    severity: "critical",
+    // While no group serves, the swarm is not ready, and another alert says why.
+    expr: `${groupReplicas("ready")} == 0 and ${groupReplicas("wanted")} > 0 and on (swarm) ${of("operator_swarm_condition", { condition: "Ready", status: "True" })}`,
+    forMinutes: 2,
+    summary: `No gateway of the group {{ $labels.group }} of ${swarm} takes payments`,
+    description: "Its banks can neither send payments nor learn their outcomes. Other groups' banks are served.",
   },
   {
     alert: "InstitutionKeyUnusable",
@@ -256,10 +267,10 @@ or ${of("storage_available_bytes")} < 1.5 * ${of("storage_reserve_bytes")})`,
   {
     alert: "WebhookSenderMissing",
     severity: "warning",
-    expr: `max by (swarm) (${of("gateway_webhook_sender")}) == 0`,
+    expr: `max by (swarm, lease) (${of("gateway_webhook_sender")}) == 0`,
     forMinutes: 5,
     summary: `No gateway of ${swarm} sends webhooks`,
-    description: "The gateways cannot use their Lease.",
+    description: "The gateways cannot use their Lease {{ $labels.lease }}.",
   },
   {
     alert: "InstantPaymentsTimingOut",

@@ -19,6 +19,9 @@ spec:
             - __meta_kubernetes_pod_label_app_kubernetes_io_instance
           separator: /
           targetLabel: swarm
+        - sourceLabels:
+            - __meta_kubernetes_pod_label_validatorswarm_io_gateway_group
+          targetLabel: gateway_group
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -133,6 +136,15 @@ spec:
             summary: No gateway of {{ $labels.swarm }} takes payments
             description: Banks can neither send payments nor learn their outcomes.
             runbook_url: /d/swarm-runbooks?viewPanel=624672&section=gatewaysunavailable
+        - alert: GatewayGroupUnavailable
+          expr: max by (swarm, group) (operator_gateway_group_replicas{state="ready"}) == 0 and max by (swarm, group) (operator_gateway_group_replicas{state="wanted"}) > 0 and on (swarm) operator_swarm_condition{condition="Ready",status="True"}
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: No gateway of the group {{ $labels.group }} of {{ $labels.swarm }} takes payments
+            description: Its banks can neither send payments nor learn their outcomes. Other groups' banks are served.
+            runbook_url: /d/swarm-runbooks?viewPanel=824129&section=gatewaygroupunavailable
         - alert: InstitutionKeyUnusable
           expr: min by (swarm, bic) (gateway_key_usable) == 0
           for: 2m
@@ -262,13 +274,13 @@ spec:
             description: Nothing of that feed is pushed until the bank says where to continue.
             runbook_url: /d/swarm-runbooks?viewPanel=251991&section=webhookstopped
         - alert: WebhookSenderMissing
-          expr: max by (swarm) (gateway_webhook_sender) == 0
+          expr: max by (swarm, lease) (gateway_webhook_sender) == 0
           for: 5m
           labels:
             severity: warning
           annotations:
             summary: No gateway of {{ $labels.swarm }} sends webhooks
-            description: The gateways cannot use their Lease.
+            description: The gateways cannot use their Lease {{ $labels.lease }}.
             runbook_url: /d/swarm-runbooks?viewPanel=749442&section=webhooksendermissing
         - alert: InstantPaymentsTimingOut
           expr: max by (swarm, bic) (increase(gateway_holds_total{result="timed-out"}[5m])) > 2 + 0.05 * max by (swarm, bic) (sum without (result) (increase(gateway_holds_total[5m])))

@@ -30,6 +30,8 @@ export const scrapeTargets: readonly ScrapeTarget[] = [
         separator: "/",
         targetLabel: "swarm",
       },
+      // A group's autoscaler selects by it. Other pods do not have it.
+      { sourceLabels: ["__meta_kubernetes_pod_label_validatorswarm_io_gateway_group"], targetLabel: "gateway_group" },
     ],
   },
   { name: operatorApp, app: operatorApp, port: "health", relabelings: [] },

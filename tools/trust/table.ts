@@ -242,14 +242,14 @@ export interface PortRow {
 }
 
 export const ports: readonly PortRow[] = [
-  { port: "{gateway,green-gateway,netting-writer} clients", serves: "Banks, over HTTP." },
-  { port: "{gateway,green-gateway} grpc", serves: "Banks, over gRPC." },
+  { port: "{gateway,group-gateway,green-gateway,netting-writer} clients", serves: "Banks, over HTTP." },
+  { port: "{gateway,group-gateway,green-gateway} grpc", serves: "Banks, over gRPC." },
   { port: "{validator,archiver} rpc", serves: "Components, other sites and banks' systems." },
   { port: "netting-writer writer", serves: "Gateways." },
   { port: "validator p2p", serves: "Members of the chain, by their peer keys." },
   { port: "netting-agent netting", serves: "Its group's members and auditor, by tokens from their keys." },
   { port: "validator metrics", paths: ["/final-block"] },
-  { port: "{gateway,green-gateway,netting-writer} metrics", paths: ["/status"] },
+  { port: "{gateway,group-gateway,green-gateway,netting-writer} metrics", paths: ["/status"] },
   { port: "archiver health", paths: ["/status"] },
   { port: "{exporter,relayer} metrics", paths: ["/status"] },
   { port: "netting-agent metrics", paths: [] },
@@ -325,6 +325,7 @@ export const fields: readonly FieldRow[] = [
     of: swarm,
     fields: [
       "{authority.keySecretName,gateway.tls.secretName,imagePullSecrets[].name,monitoring.tracing.headersSecretName}",
+      "gateway.groups[].tls.secretName",
       "{objectStores[].credentialsSecret,archive.zones[].serviceAccountName}",
       "outgoing.{trustedAuthorities[].secretName,proxy.credentialsSecret}",
     ],
@@ -375,8 +376,14 @@ export const fields: readonly FieldRow[] = [
       `exposure.{${service},announce[].{seat,host,port,rpcPort}}`,
       "security.{networkPolicy,runAsUser,fsGroup}",
       `gateway.{replicas,port,grpcPort,service.${service}}`,
+      `gateway.groups[].{replicas,service.${service}}`,
     ],
     can: "Cut the swarm off, or open its ports to more addresses. Callers still need their certificates.",
+  },
+  {
+    of: swarm,
+    fields: ["gateway.{groups[].name,institutions[].group}"],
+    can: "Move a bank to another address, and its key into the pods of another group. Its controls apply there too.",
   },
   {
     of: swarm,

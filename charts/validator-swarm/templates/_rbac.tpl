@@ -141,6 +141,14 @@
     - patch
     - delete
 - apiGroups:
+    - coordination.k8s.io
+  resources:
+    - leases
+  verbs:
+    - get
+    - create
+    - update
+- apiGroups:
     - networking.k8s.io
   resources:
     - networkpolicies

@@ -257,6 +257,20 @@ tests:
         eval_time: 2m
         exp_alerts: [&noGateway { exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: No gateway of b/q takes payments, description: "Banks can neither send payments nor learn their outcomes.", runbook_url: "/d/swarm-runbooks?viewPanel=624672&section=gatewaysunavailable" } }]
 
+  - name: one group has no ready gateway, and another has no bank
+    interval: 30s
+    input_series:
+      - { series: 'operator_swarm_condition{swarm="b/q",condition="Ready",status="True"}', values: 1x20 }
+      - { series: 'operator_gateway_group_replicas{swarm="b/q",group="east",state="wanted"}', values: 2x20 }
+      - { series: 'operator_gateway_group_replicas{swarm="b/q",group="east",state="ready"}', values: 0x20 }
+      - { series: 'operator_gateway_group_replicas{swarm="b/q",group="default",state="wanted"}', values: 0x20 }
+      - { series: 'operator_gateway_group_replicas{swarm="b/q",group="default",state="ready"}', values: 0x20 }
+    alert_rule_test:
+      - { alertname: GatewayGroupUnavailable, eval_time: 1m30s }
+      - alertname: GatewayGroupUnavailable
+        eval_time: 2m
+        exp_alerts: [{ exp_labels: { swarm: b/q, group: east, severity: critical }, exp_annotations: { summary: No gateway of the group east of b/q takes payments, description: "Its banks can neither send payments nor learn their outcomes. Other groups' banks are served.", runbook_url: "/d/swarm-runbooks?viewPanel=824129&section=gatewaygroupunavailable" } }]
+
   - name: a wrong certificate keeps the gateways and the operator from the validators, and blocks settle
     interval: 30s
     input_series:
@@ -398,8 +412,9 @@ tests:
       - { series: 'gateway_webhook_stopped{swarm="b/q",bic="QSWADEFFXXX",feed="reports"}', values: 0x9 1x30 }
       - { series: 'gateway_webhook_stopped{swarm="b/q",bic="QSWADEFFXXX",feed="feed"}', values: 0x40 }
       - { series: 'gateway_webhook_lag_blocks{swarm="b/q",bic="QSWADEFFXXX"}', values: 0x9 900x30 }
-      - { series: 'gateway_webhook_sender{swarm="b/q",pod="q-gateway-0"}', values: 1x9 0x30 }
-      - { series: 'gateway_webhook_sender{swarm="b/q",pod="q-gateway-1"}', values: 0x40 }
+      - { series: 'gateway_webhook_sender{swarm="b/q",pod="q-gateway-0",lease="q-webhooks"}', values: 1x9 0x30 }
+      - { series: 'gateway_webhook_sender{swarm="b/q",pod="q-gateway-1",lease="q-webhooks"}', values: 0x40 }
+      - { series: 'gateway_webhook_sender{swarm="b/q",pod="q-gateway-east-0",lease="q-webhooks-east"}', values: 1x40 }
     alert_rule_test:
       - { alertname: WebhookStopped, eval_time: 9m }
       - alertname: WebhookStopped
@@ -412,7 +427,7 @@ tests:
       - { alertname: WebhookSenderMissing, eval_time: 9m }
       - alertname: WebhookSenderMissing
         eval_time: 11m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: No gateway of b/q sends webhooks, description: "The gateways cannot use their Lease.", runbook_url: "/d/swarm-runbooks?viewPanel=749442&section=webhooksendermissing" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, lease: q-webhooks, severity: warning }, exp_annotations: { summary: No gateway of b/q sends webhooks, description: "The gateways cannot use their Lease q-webhooks.", runbook_url: "/d/swarm-runbooks?viewPanel=749442&section=webhooksendermissing" } }]
 
   - name: payloads that stay missing
     interval: 1m

@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import type { Logger } from "pino";
-import { MAX_ANNOTATION_LENGTH } from "../../../client/shard-room.ts";
+import { CURSORS_ANNOTATION, MAX_ANNOTATION_LENGTH } from "../../../client/shard-room.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
 import type { Lease, LeaseClient } from "../../runtime/lease-client.ts";
 import type { Metrics } from "../../runtime/metrics.ts";
@@ -13,7 +13,6 @@ import { decodeRecords, encodeRecords, hasEpoch, mergeRecords, type Records } fr
 const LEASE_TIMES = { duration: 15_000, renewDeadline: 10_000, interval: 1_000 };
 /** A holder that has missed a shard for this long lets another gateway try, ms. */
 const HAND_OVER_MS = 120_000;
-const ANNOTATION = "validatorswarm.io/webhook-cursors";
 /** Other gateways write replays, which must not cost the holder its renewal. */
 const WRITE_ATTEMPTS = 4;
 
@@ -99,7 +98,10 @@ export class WebhookLease {
     if (isOthers) this.term?.lost.abort();
     if (isOthers && records.entries().every(([key, record]) => hasEpoch(this.stored, key, record))) return true;
     const began = performance.now();
-    const annotations = { ...found.metadata.annotations, [ANNOTATION]: encodeRecords(records, MAX_ANNOTATION_LENGTH) };
+    const annotations = {
+      ...found.metadata.annotations,
+      [CURSORS_ANNOTATION]: encodeRecords(records, MAX_ANNOTATION_LENGTH),
+    };
     const renewTime = new Date().toISOString().replace("Z", "000Z");
     const renewal = { holderIdentity, renewTime, leaseDurationSeconds: Math.ceil(LEASE_TIMES.duration / 1000) };
     const spec = isOthers ? found.spec : renewal;
@@ -111,7 +113,7 @@ export class WebhookLease {
   }
 
   private observe({ metadata, spec }: Lease): void {
-    this.stored = decodeRecords(metadata.annotations?.[ANNOTATION]);
+    this.stored = decodeRecords(metadata.annotations?.[CURSORS_ANNOTATION]);
     mergeRecords(this.options.records, this.stored);
     const { holderIdentity: holder = "", renewTime } = spec ?? {};
     // A Lease that was deleted or emptied has not been released: its holder may still be sending.

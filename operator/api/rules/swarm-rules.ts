@@ -5,6 +5,7 @@ import { isSumRepresentable } from "../spec/amounts.ts";
 import { accountId } from "../spec/genesis.ts";
 import type { ValidatorSwarmSpec } from "../spec/spec.ts";
 import type { Problem } from "../validation-errors.ts";
+import { gatewayGroupRules } from "./gateway-group-rules.ts";
 import { linkRules } from "./link-rules.ts";
 import { objectStoreRules } from "./object-store-rules.ts";
 import { placementRules } from "./placement-rules.ts";
@@ -22,6 +23,7 @@ export const specRules: readonly Rule[] = [
   ...settingRules,
   ...objectStoreRules,
   ...linkRules,
+  ...gatewayGroupRules,
 ];
 
 interface NamedSwarm {

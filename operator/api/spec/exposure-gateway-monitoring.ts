@@ -3,6 +3,7 @@ import { z } from "zod";
 import { bankSettings } from "../../../protocol/bank-settings.ts";
 import { maxMembers } from "../../../protocol/ledger/state/membership/seat-limits.ts";
 import { schemeReleases } from "../../../protocol/schemes/releases.ts";
+import { defaultGatewayReplicas, gatewayGroups, groupName, maxGatewayReplicas } from "./gateway-groups.ts";
 import { podTemplate } from "./pod-template.ts";
 import {
   anyText,
@@ -99,6 +100,10 @@ const gatewayInstitution = z.strictObject({
     description:
       "Residency zone of the institution's private data. Default: that of `genesis.institutions`, else none.",
   }),
+  group: groupName().optional().meta({
+    description:
+      "Name of the entry in `gateway.groups` whose gateways serve the institution. Default: the default gateways.",
+  }),
   ...bankSettings.shape,
   // A gateway only warns of a certificate that it cannot read. The API server can tell whoever applies it.
   signedHeaders: signedHeaders
@@ -161,8 +166,9 @@ const nettingWriter = z
 /** `spec.gateway`. */
 export const gateway = z
   .strictObject({
-    replicas: integer(0, 50).default(2).meta({
-      description: "Number of gateways. With a single one banks cannot submit while it is evicted or its node fails.",
+    replicas: integer(0, maxGatewayReplicas).default(defaultGatewayReplicas).meta({
+      description:
+        "Number of the default gateways, which serve the banks that are in no group. With a single one banks cannot submit while it is evicted or its node fails.",
     }),
     port: integer(1_024, 65_535).optional().meta({
       description:
@@ -172,20 +178,21 @@ export const gateway = z
       description:
         "Port of a gateway's gRPC service. Default: 8444; on the devnet, the third port of the swarm's range.",
     }),
+    groups: gatewayGroups,
     netting: nettingWriter,
     service: withServiceRules(z.strictObject(serviceFields("Type of the gateways' Service.")))
       .prefault({})
       .meta({ description: "How clients reach the gateways." }),
     institutions: listMap(gatewayInstitution, ["bic"], 500).default([]).meta({
       description:
-        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it another residency zone, screening or a webhook. Once the chain runs, a change of these or of `signedHeaders` applies only when the bank's controls permit it (docs/operations/controls.md).",
+        "Institutions that the gateways serve in addition to `genesis.institutions`: those that governance admitted later (`swarm governance propose`). Their keys are in the same Secret. An institution of genesis may be listed to give it a group, another residency zone, screening or a webhook. Once the chain runs, a change of these or of `signedHeaders` applies only when the bank's controls permit it (docs/operations/controls.md).",
     }),
     schemeReleases: schemeReleases.optional().meta({
       description: "Releases of payment schemes' rules, which override the built-in ones from their first day on.",
     }),
     podTemplate: podTemplate("gateway", false).meta({
       description:
-        "Pods of the gateways and the netting writer. By default gateways are spread over zones and nodes, where possible. With webhooks their account is `<swarm>-webhooks`, and they take no sidecars.",
+        "Pods of all gateways and the netting writer. By default gateways are spread over zones and nodes, where possible. With webhooks their account is `<swarm>-webhooks`, or `<swarm>-webhooks-<group>`, and they take no sidecars.",
     }),
     tls: z
       .strictObject({

@@ -226,6 +226,39 @@ export const invalidRules: readonly InvalidSpec[] = [
       "Gateways need different ports for HTTP (default 8443), gRPC (default 8444) and metrics (7102). Change gateway.port or gateway.grpcPort.",
   },
   {
+    name: "a group of gateways with a reserved name",
+    set: { "spec.gateway.groups": [{ name: "default" }] },
+    field: "spec.gateway.groups",
+    message: "The names default and green stand for other gateways of the swarm. Choose another.",
+  },
+  {
+    name: "more gateways in groups than validators take",
+    set: {
+      "spec.gateway.groups": [
+        ...Array.from({ length: 20 }, (_, at) => ({ name: `g${at}`, replicas: 50 })),
+        { name: "a" },
+      ],
+    },
+    field: "spec.gateway.groups",
+    message: "Validators have room for 1000 gateways in all groups together. Lower their replicas.",
+  },
+  {
+    name: "a group of gateways at a shard",
+    set: {
+      "spec.links": [{ name: "p1", hub: { swarm: "hub" } }],
+      "spec.genesis": {},
+      "spec.gateway": { replicas: 0, groups: [{ name: "west" }] },
+    },
+    field: "spec.gateway.groups",
+    message: "The hub's gateways serve a shard. Move the groups to the hub.",
+  },
+  {
+    name: "a bank in a group that does not exist",
+    set: { "spec.gateway.institutions": [{ bic: "QSWADEFFXXX", group: "west" }] },
+    field: "spec.gateway.institutions",
+    message: "QSWADEFFXXX names the group west, which gateway.groups lacks. Add the group, or correct its name.",
+  },
+  {
     name: "members on the port of requests",
     set: { "spec.exposure.port": 7_101 },
     field: "spec.exposure.port",

@@ -22,6 +22,9 @@ scrape_configs:
           - __meta_kubernetes_pod_label_app_kubernetes_io_instance
         separator: /
         target_label: swarm
+      - source_labels:
+          - __meta_kubernetes_pod_label_validatorswarm_io_gateway_group
+        target_label: gateway_group
   - job_name: validator-swarm-operator
     kubernetes_sd_configs:
       - role: pod

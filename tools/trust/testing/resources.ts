@@ -101,6 +101,10 @@ function swarmVariants({ editors, editorsPlain }: Addresses, signer: string): re
     { exposure: { ...balancer, announce: [{ seat: `${swarmName}-eu-west-0`, host: "seat.example" }] } },
     { "gateway.service": balancer },
     { "gateway.netting": {} },
+    {
+      "gateway.groups": [{ name: "own", service: balancer, tls: { secretName: editorsSecret } }],
+      "gateway.institutions.0.group": "own",
+    },
     { "gateway.institutions.0.signedHeaders": { form: "ExclusiveECDSA", certificates: [`${signer}\n`] } },
     { "gateway.institutions.0.webhook": { url: editors } },
     { "gateway.institutions.1": { bic: stockholm, webhook: { url: editorsPlain, requestsUrl: editorsPlain } } },

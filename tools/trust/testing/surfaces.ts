@@ -64,7 +64,8 @@ export async function operationsByServer(plant?: Parameters<typeof httpRoutes>[0
 export function objectsOfAllComponents(): KubeObject[] {
   const url = "https://bank.example";
   const own = swarmSpec({ store: url, screening: url, editors: url, editorsPlain: url });
-  const spec = specSchema.parse(withEdits(own, { "gateway.netting": {}, "exposure.type": "LoadBalancer" }));
+  const group = { "gateway.groups": [{ name: "own" }], "gateway.institutions.0.group": "own" };
+  const spec = specSchema.parse(withEdits(own, { ...group, "gateway.netting": {}, "exposure.type": "LoadBalancer" }));
   return allObjects(spec, { seat: "seat", genesis: "" }, clusterPlatform("validator-swarm:1", "operators"));
 }
 

@@ -151,6 +151,10 @@ const waiverWarning = "Warning: if the new or silent seats do not vote afterward
 const unknownEffectWarning =
   "Warning: what this does to voting power and governance is not shown, because the ConfigMap SWARM-state could not be read.";
 const unprovenKeysWarning = "Warning: if the new keys cannot sign, governance is locked out for good.";
+const silentShardsWarning =
+  "Warning: a shard that has not heard of this can be renewed or restored only with the former keys.";
+const nothingLostWarning =
+  "Warning: if this shard has banks or accounts that the hub has lost, its link may stop working.";
 
 /** The ID is computed from the fields that are shown. `brief`: without the fields, for a list. */
 export function describeProposal(
@@ -168,5 +172,7 @@ export function describeProposal(
     ...(action.kind === "cancel-proposal" ? [describeTarget(action.proposal, governance)] : []),
     ...(waivesLiveQuorum(action) ? [waiverWarning] : []),
     ...(action.kind === "set-governance" && action.withUnprovenKeys ? [unprovenKeysWarning] : []),
+    ...(action.kind === "set-governance" && action.withSilentShards ? [silentShardsWarning] : []),
+    ...("assumeNothingLost" in action && action.assumeNothingLost ? [nothingLostWarning] : []),
   ].join("\n");
 }

@@ -57,8 +57,13 @@ function expectAdopted(linked: LinkedChains): void {
   }
 }
 
-test("every kind of action has a generator", () => {
-  expect([...arbitraryActions.keys()].sort()).toEqual(kinds.toSorted());
+test("every kind of action has a generator that makes well-formed ones", () => {
+  const linked = start();
+  const samplesOf = (kind: string) =>
+    fc.sample(arbitraryActions.get(kind) ?? fc.constant(undefined), { numRuns: 20, seed: 1 });
+  const hasGenerator = (kind: string) =>
+    samplesOf(kind).some((draft) => actionSchema.safeParse(draft?.(linked)).data?.kind === kind);
+  expect(kinds.filter((kind) => !hasGenerator(kind))).toEqual([]);
 });
 
 test("every action that the hub accepts gives a directory that every shard accepts, at any later time", () => {

@@ -193,6 +193,20 @@ describe("retirement", () => {
     expect(receipts(linked)).toEqual(allTaken);
   });
 
+  test("a bank that is moving to a shard which was lost while empty arrives in a new chain of that name", () => {
+    const linked = start();
+    linked.add("r");
+    linked.relayAll();
+    linked.chains.delete("r");
+    expect(step(linked, 0, "r", true)).toBe("");
+    linked.relayAll();
+    linked.add("r");
+    linked.relayAll();
+    expect(step(linked, 0, "r")).toBe("");
+    linked.relayAll();
+    expect([linked.balance("r", 0), pay(linked, "r", 0, 1, 100)]).toEqual([100, "settled"]);
+  });
+
   test("a link that was opened by mistake leaves a chain without links, even with a packet in the same block", () => {
     const linked = new LinkedChains(["p"], banksAt(["hub"], 100));
     expect(linked.govern("p", { kind: "retire-link", name: "p" })).toMatch(/at the hub/);

@@ -120,6 +120,10 @@ const { blsKey, peerKey, proofOfPossession } = memberNamed("newcomer", 0);
 const proposal = key;
 const group = one("g");
 const order = { group, bic, sequence: one(0), expiresAt: one(1) };
+const hpkeKey = btoa("k".repeat(1_216));
+const members = times(2, (i) => ({ bic: bicOf(i), paymentLimit: 1, cycleLimit: 1 }));
+const zero = "00".repeat(32);
+const positions = members.map(({ bic }) => ({ bic, generation: 0, head: zero, net: 0 }));
 const withoutLiveQuorum = one(true);
 
 /** The fields of each kind. The type demands a row for a new kind. */
@@ -196,16 +200,22 @@ const fieldsOf: Readonly<Record<Action["kind"], Fields>> = {
     home: one("hub", "p", "q"),
     moving: one(true, true, undefined),
   },
-  // A linked chain refuses all of netting before it reads any field.
-  "open-netting-group": { group },
+  // A linked chain refuses all of netting, whatever its fields say.
+  "open-netting-group": {
+    group,
+    currency,
+    agent: one({ key: keyOf("agent"), address: "https://agent" }),
+    auditorKey: one(hpkeKey),
+    terms: one({ members }),
+  },
   "change-netting-group": { group },
   "close-netting-group": { group },
   "retire-netting-member": { group, member: bic },
   "prefund-netting": { ...order, amount },
   "give-netting-notice": order,
-  "register-netting-writer": order,
+  "register-netting-writer": { ...order, writer: one({ id: "00".repeat(16), key: hpkeKey }) },
   "renew-netting-journal": order,
-  "settle-cycle": { group },
+  "settle-cycle": { group, currency, cycle: one(1), root: one(zero), positions: one(positions), signatures: one([]) },
 };
 
 function draftsOf(kind: string, fields: Fields): fc.Arbitrary<Draft> {

@@ -86,6 +86,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm link move": "e2e/extensions/links/commands.e2e.ts",
   "swarm link renew": "e2e/extensions/links/commands.e2e.ts",
   "swarm link retire": "e2e/extensions/links/retirement.e2e.ts",
+  "swarm link retire --sign": "e2e/extensions/links/retirement.e2e.ts",
   "swarm link status": "e2e/extensions/links/commands.e2e.ts",
   "swarm netting audit": "e2e/extensions/netting/operator.e2e.ts",
   "swarm netting change": "e2e/extensions/netting/commands.e2e.ts",

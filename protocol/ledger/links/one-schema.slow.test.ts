@@ -36,6 +36,7 @@ const ofDirectory: readonly Action["kind"][] = [
 ];
 
 const start = () => new LinkedChains(["p", "q"], banksAt(["p", "q", "hub"], 100));
+const unchanged = start();
 const directoryOf = (linked: LinkedChains) => buildDirectory(linked.ledger("hub").state, linked.ledger("hub").accounts);
 
 /** Relays until each shard has every page. */
@@ -57,35 +58,21 @@ function expectAdopted(linked: LinkedChains): void {
   }
 }
 
-test("every kind of action has a generator that makes well-formed ones", () => {
-  const linked = start();
-  const samplesOf = (kind: string) =>
-    fc.sample(arbitraryActions.get(kind) ?? fc.constant(undefined), { numRuns: 20, seed: 1 });
-  const hasGenerator = (kind: string) =>
-    samplesOf(kind).some((draft) => actionSchema.safeParse(draft?.(linked)).data?.kind === kind);
-  expect(kinds.filter((kind) => !hasGenerator(kind))).toEqual([]);
+test.each(kinds)("%s has a generator that makes well-formed actions", async (kind) => {
+  const drafts = await fc.sample(arbitraryActions.get(kind)!, { numRuns: 20, seed: 1 });
+  expect(drafts.map((draft) => actionSchema.safeParse(draft(unchanged)).data?.kind)).toContain(kind);
 });
 
-test("every action that the hub accepts gives a directory that every shard accepts, at any later time", () => {
+test("every action that the hub accepts gives a directory that every shard accepts, at any later time", async () => {
   const changed = new Set<string>();
   // The evening after a close, the end of an overlap, of the longest delay, and of all the days that a calendar keeps.
-  const pause = fc.constantFrom(
-    0,
-    0,
-    0,
-    20_000,
-    0.72 * dayMs,
-    dayMs,
-    30 * dayMs,
-    91 * dayMs,
-    401 * dayMs,
-    36_500 * dayMs,
-  );
+  const long = fc.constantFrom(0.72, 1, 30, 91, 401, 36_500).map((days) => days * dayMs);
+  const pause = fc.oneof({ arbitrary: fc.constantFrom(0, 20_000), weight: 5 }, { arbitrary: long, weight: 1 });
   const steps = [...arbitraryActions.values()].map((draft) => fc.tuple(draft, pause));
   // Each run has every kind, in an order of its own, and more of those that change the directory.
   const more = ofDirectory.map((kind) => fc.tuple(arbitraryActions.get(kind)!, pause));
   const run = fc.tuple(...steps, ...more).chain((all) => fc.shuffledSubarray(all, { minLength: all.length }));
-  fc.assert(
+  await fc.assert(
     fc.property(run, (actions) => {
       const linked = start();
       for (const [draft, pauseMs] of actions) {

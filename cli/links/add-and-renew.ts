@@ -4,6 +4,7 @@ import { linkOf } from "../../operator/api/spec/links.ts";
 import type { ValidatorSwarmSpec } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import type { JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
+import { awaitsWord } from "../../protocol/ledger/links/retirement.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import { peerOf, shardNameSchema } from "../../protocol/ledger/state/links/peer.ts";
 import { findLink } from "../../protocol/ledger/state/links/state.ts";
@@ -70,10 +71,7 @@ async function waive(steps: Steps, swarm: string, name: string | undefined): Pro
   if (family.kind === "failed") return family;
   const link = findLink(family.hub.links, name);
   if (!link || link.retired) return failed(exitCodes.notFound, `${swarm} has no open link ${name}.`);
-  const isDone = ({ links }: ChainView) => {
-    const { unheard, lost } = findLink(links, name) ?? {};
-    return !unheard && !lost;
-  };
+  const isDone = ({ links }: ChainView) => !awaitsWord(links, findLink(links, name) ?? link);
   const action = { kind: "set-link", name, peer: link.peer, assumeNothingLost: true } as const;
   return isDone(family.hub) ? done : govern(steps, family.hub, action, isDone);
 }

@@ -1,5 +1,5 @@
 /** `swarm link retire`. The ledger decides; this asks first, so that no governor signs what the hub would refuse. */
-import { checkMoneyLeft } from "../../protocol/ledger/links/retirement.ts";
+import { awaitsWord, checkMoneyLeft } from "../../protocol/ledger/links/retirement.ts";
 import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { openLinks } from "../../protocol/ledger/state/links/state.ts";
 import { failed } from "../cluster/api-error-messages.ts";
@@ -43,11 +43,11 @@ export function findTies({ hub, shards }: Family, name: string, assumeNothingLos
     .filter((bank) => homeOf(bank) === name || (isMoving(bank) && bank.from === name));
   const bics = [...new Set(residents.map(({ bic }) => bic))];
   const money = checkMoneyLeft(link);
-  const awaitsWord = (link.unheard || link.lost) && !assumeNothingLost;
+  const isAwaited = awaitsWord(hub.links, link) && !assumeNothingLost;
   return [
     ...(bics.length > 0 ? [`Move these banks out of ${name} first: ${bics.join(", ")}.`] : []),
     ...(bics.length === 0 && money ? [`Money would be lost: ${money}. See swarm link audit.`] : []),
-    ...(awaitsWord
+    ...(isAwaited
       ? [
           `The hub was restored, and ${name} may have what it has lost. Run swarm link renew and audit or, if ${name} is gone for good, add --assume-nothing-lost.`,
         ]

@@ -12,12 +12,16 @@ export const isUnused = ({ name, received, outbox }: Link, banks: readonly Home[
   [received, outbox.totals].every((totals) => decodeTotals(totals).every((total) => total === 0n)) &&
   banks.every((bank) => homeOf(bank) !== name && !bank.formerHomes?.some((home) => home.name === name));
 
+/** Returns whether a restored hub has yet to hear from the link's shard, or to repeat what that shard has reported. */
+export const awaitsWord = (links: Links | undefined, { unheard, lost, recovering }: Link): boolean =>
+  Boolean(unheard || lost || (recovering && links?.awaitsShards));
+
 /** `time`: the block's, ms. */
 export function retireLink(state: ChainState, { name, assumeNothingLost }: RetireLink, time: number): ActionResult {
   const { links, institutions } = state;
   const link = findLink(links, name);
   if (!links || !link || link.retired) return refuse(`there is no link ${name}`);
-  if ((link.unheard || link.lost || (link.recovering && links.awaitsShards)) && !assumeNothingLost)
+  if (awaitsWord(links, link) && !assumeNothingLost)
     return refuse(`the hub was restored, and ${name} may have what it has lost; only assumeNothingLost overrides this`);
   const obstacle = checkBanksLeft(state, name, time) || checkMoneyLeft(link);
   if (obstacle !== "") return refuse(obstacle);
@@ -45,8 +49,9 @@ function checkBanksLeft({ institutions, duplicateWindow }: ChainState, name: str
  * Returns why the shard is not square with its hub; "" if it is. Payments keep the sum of a shard's balances, so that sum
  * is what the hub has given and not got back.
  */
-export function checkMoneyLeft({ name, given, withheld }: Link): string {
+export function checkMoneyLeft({ name, given, withheld, disputed = {} }: Link): string {
   if (withheld) return `the hub withholds money that ${name} has sent`;
+  if (Object.keys(disputed).length > 0) return `the hub disputes a debt that ${name} reports`;
   const [currency, amount = 0] = Object.entries(given).find(([, sum]) => sum !== 0) ?? [];
   if (amount === 0) return "";
   return `${name} ${amount > 0 ? "still has" : "owes"} ${Math.abs(amount)} minor units of ${currency}`;

@@ -264,17 +264,23 @@ describe("retirement", () => {
     const linked = emptied();
     linked.now += 17 * dayMs;
     const { state } = linked.ledger("hub");
-    const refusals = [{ given: { EUR: 1 } }, { given: { EUR: -1 } }, { withheld: true }].map((change) => {
-      const links = state.links!;
-      Object.assign(linked.ledger("hub").state, {
-        links: { ...links, all: links.all.with(0, { ...links.all[0]!, given: {}, ...change } as never) },
-      });
-      return linked.govern("hub", { kind: "retire-link", name: "p", assumeNothingLost: true });
-    });
+    const refusals = [{ given: { EUR: 1 } }, { given: { EUR: -1 } }, { withheld: true }, { disputed: { 0: 0 } }].map(
+      (change) => {
+        const links = state.links!;
+        Object.assign(linked.ledger("hub").state, {
+          links: {
+            ...links,
+            all: links.all.with(0, { ...links.all[0]!, given: {}, withheld: undefined, ...change } as never),
+          },
+        });
+        return linked.govern("hub", { kind: "retire-link", name: "p", assumeNothingLost: true });
+      },
+    );
     expect(refusals).toEqual([
       "p still has 1 minor units of EUR",
       "p owes 1 minor units of EUR",
       "the hub withholds money that p has sent",
+      "the hub disputes a debt that p reports",
     ]);
   });
 });

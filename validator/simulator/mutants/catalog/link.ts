@@ -13,6 +13,42 @@ export const linkMutants: readonly Mutant[] = [
     test: { file, title: "pays nothing until it has heard from the hub" },
   },
   {
+    name: "links: the hub's directory lifts a shard's suspension",
+    breaks: "governors can stop a bank without the hub",
+    edits: [
+      {
+        file: `${folder}/suspensions.ts`,
+        search: "if (!state.links.suspensions) return state;",
+        replace: "return state;",
+      },
+    ],
+    test: { file: `${folder}/without-hub.test.ts`, title: "outlasts the hub's later rows" },
+  },
+  {
+    name: "links: a move sheds a shard's suspension",
+    breaks: "governors can stop a bank without the hub",
+    edits: [{ file: `${folder}/execution.ts`, search: "if (state.links.suspensions?.[index]) continue;", replace: "" }],
+    test: { file: `${folder}/without-hub.test.ts`, title: "is not shed by a move" },
+  },
+  {
+    name: "links: a packet that was held back renews the directory",
+    breaks: "a shard does not pay for ever on an old directory",
+    edits: [{ file: `${folder}/execution.ts`, search: "Math.min(link.time, time)", replace: "time" }],
+    test: { file: `${folder}/without-hub.test.ts`, title: "held back or repeated" },
+  },
+  {
+    name: "links: a moved share is not cut to fit",
+    breaks: "a move takes nothing from another bank's own share",
+    edits: [
+      {
+        file: `${folder}/moved-shares.ts`,
+        search: "fitShare(state, bic, unpackShare(movedShare))",
+        replace: "unpackShare(movedShare)",
+      },
+    ],
+    test: { file: `${folder}/moved-shares.test.ts`, title: "gets what its new home has left" },
+  },
+  {
     name: "links: a bank departs with a hold",
     breaks: "the old home has all verdicts when a move ends",
     edits: [{ file: `${folder}/execution.ts`, search: 'table.sentBy(index, "holds") + ', replace: "" }],

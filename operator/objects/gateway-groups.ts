@@ -80,6 +80,8 @@ export function keysMount(swarm: string, spec: ValidatorSwarmSpec, group: string
       .toSorted()
       .flatMap((bic) => bankFiles.map((end) => `${bic}${end}`)),
     ...[".hex", ".pin"].map((end) => `${delegateKeyOf(name)}${end}`),
+    // A swarm's first group must not take the PIN of a shared token from the banks that stay.
+    ...(name === defaultGroup ? ["pin"] : []),
   ];
   const part = group !== undefined &&
     hasGroups(spec) && { optional: true, items: filesOf(group).map((key) => ({ key, path: key })) };

@@ -10,6 +10,7 @@ import { deployments, leases, podDisruptionBudgets, secrets, services } from "..
 import { openBank } from "../../../testkit/bank/bank.ts";
 import { paymentFile } from "../../../testkit/bank/payments.ts";
 import { scenario, step, useCleanup, useSwarm } from "../../../testkit/scenario.ts";
+import { startShards } from "../../../testkit/shards.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { payments, submit } from "../../../testkit/swarm/signed-payments.ts";
 import type { Swarm } from "../../../testkit/swarm/swarm.ts";
@@ -64,7 +65,7 @@ const paid = step("banks pay each other within a group, across groups and to the
   for (const [from, to] of pairs) await swarm.bank(from).pay(to, { count: 3 }).expectSettledOnce();
   await eventually(() => expect(pushed).toHaveLength(3));
   expect(swarm.status()?.gatewayGroups).toEqual([
-    { name: "default", banks: 2, replicas: 1, readyReplicas: 1 },
+    { name: "default", banks: 1, replicas: 1, readyReplicas: 1 },
     { name: "west", banks: 2, replicas: 1, readyReplicas: 1 },
     { name: "east", banks: 1, replicas: 1, readyReplicas: 1 },
   ]);
@@ -156,4 +157,20 @@ scenario("a group without a gateway is reported, and one that is removed leaves 
     expect((await swarm.bank(frankfurt).request("/accounts")).status).toBe(200);
   });
   await swarm.bank(frankfurt).pay(stockholm).expectSettledOnce();
+});
+
+scenario("a hub's groups serve their banks in a shard, when no bank is left for the default gateways", async () => {
+  const homes = [frankfurt, stockholm].map((bic) => ({ bic, name: bic, home: bic === frankfurt ? "p1" : undefined }));
+  const accounts = homes.map(({ bic }) => ({ institution: bic, currency: "EUR", balance: "1000.00" }));
+  const institutions = [
+    { bic: frankfurt, group: "west" },
+    { bic: stockholm, group: "east" },
+  ];
+  const hub = { genesis: { institutions: homes, accounts }, gateway: { groups, institutions }, archive: null };
+  await using shards = await startShards(1, { hub, shard: { archive: null } });
+  const { bank, pods } = shards.hub;
+  expect(pods("gateway")).toEqual([]);
+  await eventually(async () => expect((await bank(frankfurt).get("/accounts")).accounts[0].available).toBe("1000.00"));
+  await bank(frankfurt).pay(stockholm, { count: 3 }).expectSettledOnce();
+  await bank(stockholm).pay(frankfurt, { count: 3 }).expectSettledOnce();
 });

@@ -11,6 +11,7 @@ import { writeRecall, writeReturn } from "../../gateway/testing/follow-up-docume
 import type { Issued } from "../../lib/testing/certificates.ts";
 import { spec as specSchema } from "../../operator/api/spec/spec.ts";
 import { withEdits } from "../../operator/api/testing/invalid-specs.ts";
+import { groupCertificates } from "../../operator/objects/gateway-groups.ts";
 import { operatorSubject, tlsSubjectOf } from "../../operator/objects/names.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { idOf } from "../../protocol/codec/pending-payment.ts";
@@ -40,6 +41,15 @@ async function certificatesOf(site: Site): Promise<Record<Role, readonly Partial
     tlsSubjectOf(swarmName, namespace, "gateway"),
   ];
   const own = async (role: string) => [await site.bankCertificate(role, frankfurt)];
+  async function groupOf(bic: string) {
+    const edits = { "gateway.groups": [{ name: "some" }], "gateway.institutions": [{ bic, group: "some" }] };
+    const [{ subject, names } = assert.fail()] = groupCertificates(
+      swarmName,
+      namespace,
+      specSchema.parse(withEdits(site.spec, edits)),
+    );
+    return [await issue(swarm, subject, names)];
+  }
   const thirds = [...subjects, ...bankRoles.map((role) => subjectOf(role, singapore))];
   return {
     nobody: [{}, ...(await Promise.all(subjects.map((subject) => issue(editor, subject))))],
@@ -52,6 +62,8 @@ async function certificatesOf(site: Site): Promise<Record<Role, readonly Partial
     "other site": [await issue(otherSite, otherSitesSubject)],
     validator: mounted("validator"),
     gateway: mounted("gateway"),
+    "own group": await groupOf(frankfurt),
+    "other group": await groupOf(singapore),
     archiver: mounted("archiver"),
     checkpoint: mounted("checkpoint"),
     exporter: mounted("exporter"),
@@ -204,7 +216,9 @@ test("the netting writer answers the roles in the table", async () => {
   const tokenOf = (bic: string) => toHex(secretOf(writer.gateway.institutions.get(bic)!.keys.all()[0]!, "replica"));
   const ask: Asks = async (certificate, operation, role) => {
     // Another bank's token is the most that anyone without the bank's key could have.
-    const headers = { authorization: `Bearer ${tokenOf(role === "gateway" ? frankfurt : singapore)}` };
+    const headers = {
+      authorization: `Bearer ${tokenOf(role === "gateway" || role === "own group" ? frankfurt : singapore)}`,
+    };
     const request = { path: `/${frankfurt}/${operation}`, headers, body: "{}" };
     const { status, body } = await call(pod.ports["writer"]!, certificate, request);
     return { isRefused: status === 0 || body.includes("has another key") };

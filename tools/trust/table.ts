@@ -16,7 +16,9 @@ export const roles = {
     "Another bank with all five roles, whose authority also issues certificates with the first bank's subjects.",
   "other site": "Another site with all its identities, which serves neither bank.",
   validator: "A validator's own certificate. It only serves.",
-  gateway: "The gateways and the netting writer, which also hold the banks' keys.",
+  gateway: "The default gateways and the netting writer, which also hold the banks' keys.",
+  "own group": "The group of gateways that serves the bank, and holds its key.",
+  "other group": "A group of gateways that serves neither bank.",
   archiver: "An archiver, for the payments of its residency zone.",
   checkpoint: "The pod of a SwarmCheckpoint.",
   exporter: "The pod of a SwarmExport.",
@@ -42,6 +44,7 @@ const readers = ["gateway", "exporter", "operator", "reader"] as const;
 const components = [...readers, "archiver", "checkpoint", "netting-agent", "relayer"] as const;
 /** A bank's systems may call a validator themselves. What its people do needs a gateway. */
 const banks = ["read", "pay", "third bank"] as const;
+const gatewayGroups = ["own group", "other group"] as const;
 const members = [...components, ...banks, "other site"] as const;
 
 /** Names for lists of roles that many rows share. */
@@ -119,12 +122,16 @@ const gateway: readonly OperationRow[] = [
 ];
 
 const validator: readonly OperationRow[] = [
-  { calls: ["Submit"], does: "Submits a payment that the bank's key has signed.", may: ["gateway", "pay"] },
+  {
+    calls: ["Submit"],
+    does: "Submits a payment that the bank's key has signed.",
+    may: ["gateway", "own group", "pay"],
+  },
   {
     calls: ["GetPrivate"],
     does: "Reads a payment's names and accounts.",
-    may: ["gateway", "read"],
-    atArchivers: ["gateway", "read"],
+    may: ["gateway", "own group", "read"],
+    atArchivers: ["gateway", "own group", "read"],
   },
   {
     calls: ["ReadPrivatePayloads", "ReportArchive"],
@@ -135,23 +142,33 @@ const validator: readonly OperationRow[] = [
     calls: ["ReadBankList", "ReadExcerpts"],
     does: "Reads a bank's own bookings and messages, with their names and accounts.",
     may: [],
-    atArchivers: ["gateway"],
+    atArchivers: ["gateway", "own group"],
   },
-  { calls: ["FileSecurityLog"], does: "Adds lines to the stored security log.", may: [], atArchivers: ["gateway"] },
+  {
+    calls: ["FileSecurityLog"],
+    does: "Adds lines to the stored security log.",
+    may: [],
+    atArchivers: ["gateway", ...gatewayGroups],
+  },
   {
     calls: [
       "WatchSettlements",
       "{GetMessage,FindMessages,GetPayment,GetReceivedPayment,FindPayments,FindFollowUps,GetProof}",
     ],
     does: "Reads a bank's amounts, outcomes and proofs, without names.",
-    may: [...readers, "read"],
-    atArchivers: [...readers, "read"],
+    may: [...readers, "own group", "read"],
+    atArchivers: [...readers, "own group", "read"],
   },
-  { calls: ["ListRecalls"], does: "Lists a bank's unfinished recalls.", may: [], atArchivers: [...readers, "read"] },
+  {
+    calls: ["ListRecalls"],
+    does: "Lists a bank's unfinished recalls.",
+    may: [],
+    atArchivers: [...readers, "own group", "read"],
+  },
   {
     calls: ["GetAccounts", "ListPending"],
     does: "Reads a bank's balances and waiting payments.",
-    may: [...readers, "read"],
+    may: [...readers, "own group", "read"],
   },
   {
     calls: ["GetBlockRange", "GetArchiveState"],
@@ -179,20 +196,21 @@ const validator: readonly OperationRow[] = [
   {
     calls: ["SubmitOrder"],
     does: "Relays a bank's signed order, or a netting cycle.",
-    may: ["gateway", "netting-agent", "operator", ...banks, "other site"],
+    may: ["gateway", ...gatewayGroups, "netting-agent", "operator", ...banks, "other site"],
   },
-  { calls: ["GetNetting"], does: "Reads the netting groups that it may see.", may: members },
+  { calls: ["GetNetting"], does: "Reads the netting groups that it may see.", may: [...members, ...gatewayGroups] },
   {
     calls: ["GetDirectory", "GetSeal", "RefreshProof", "FindPending"],
     does: "Reads the directory and seals, renews a proof, and looks up an outcome by an id that only the parties know.",
-    may: members,
-    atArchivers: [...readers, ...banks],
+    may: [...members, ...gatewayGroups],
+    atArchivers: [...readers, ...gatewayGroups, ...banks],
   },
   {
-    calls: ["GetStatus", "WatchStatus", "GetIdentity", "GetChainReport", "GetFinalBlock", "RequestBlocks"],
+    calls: ["GetStatus", "WatchStatus", "GetIdentity", "GetChainReport", "RequestBlocks"],
     does: "Reads the chain's status, and asks for a block.",
-    may: members,
+    may: [...members, ...gatewayGroups],
   },
+  { calls: ["GetFinalBlock"], does: "Reads a final block's header and certificate.", may: members },
 ];
 
 /** By server. A bank's roles count only for that bank. */
@@ -203,7 +221,7 @@ export const operations = {
     {
       calls: ["{accept,checkIds,findFile,findPayment,search,readFeed,prove}"],
       does: "Writes and reads a bank's netted payments, with a token that derives from the bank's key.",
-      may: ["gateway"],
+      may: ["gateway", "own group"],
     },
   ],
   console: [

@@ -122,6 +122,11 @@ const moved = step("a bank moves with its webhook's cursor, and the bank that st
   });
   await swarm.bank(stockholm).pay(frankfurt, { count: 3 }).expectSettledOnce({ balances: false });
   await staying.expectSettledOnce({ balances: false });
+  // The archive gives the new group what happened before the move too.
+  await eventually(async () => {
+    const { body } = await swarm.bank(stockholm).send("/accounts/EUR/report");
+    expect(body.match(/<Ntry>/g)).toHaveLength(8);
+  });
   await eventually(async () => {
     using west = await connectAs(swarm, "west");
     await expect(west.settlement.getAccounts({ institution: indexOf(swarm, stockholm) })).rejects.toMatchObject(denied);

@@ -101,6 +101,7 @@ function swarmVariants({ editors, editorsPlain }: Addresses, signer: string): re
     { exposure: { ...balancer, announce: [{ seat: `${swarmName}-eu-west-0`, host: "seat.example" }] } },
     { "gateway.service": balancer },
     { "gateway.netting": {} },
+    { "gateway.groups": [{ name: "own" }] },
     {
       "gateway.groups": [{ name: "own", service: balancer, tls: { secretName: editorsSecret } }],
       "gateway.institutions.0.group": "own",

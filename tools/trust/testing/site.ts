@@ -32,8 +32,8 @@ import { buckets, editorsSecret, lock, lockedBuckets, newYork, swarmName, swarmS
 import { startServices } from "./services.ts";
 
 /** RFC 4514 writes the most specific part of a subject first, and a certificate stores it last. */
-export const issue = (authority: Authority, subject: string): Promise<Issued> =>
-  issueCertificate(authority, subject.split(",").reverse().join(","));
+export const issue = (authority: Authority, subject: string, names?: readonly string[]): Promise<Issued> =>
+  issueCertificate(authority, subject.split(",").reverse().join(","), names);
 
 const tlsFiles = ({ cert, key }: Issued, ca: Issued) => ({ "tls.crt": cert, "tls.key": key, "ca.crt": ca.cert });
 

@@ -9,6 +9,8 @@ import { consumesMessageId, isRetry, receiptTable } from "../../protocol/ledger/
 import type { ExecutedBlock } from "../../protocol/ledger/types.ts";
 import type { Chain } from "../driver/chain/open-ledger.ts";
 import type { DriverContext } from "../driver/options.ts";
+import type { Holding } from "./links/books.ts";
+import { holdingsOn } from "./links/views.ts";
 import { nodeOfSeat } from "./parties.ts";
 import type { Recorder } from "./run-history-recorder.ts";
 
@@ -18,18 +20,20 @@ export interface ChainTip {
   readonly height: number;
   /** ms since the Unix epoch. */
   readonly time: number;
+  /** Kept only on a linked chain. */
+  readonly holdings: readonly Holding[];
 }
 
 export function createChainObserver({ genesis, chainId }: Chain, recorder: Recorder) {
-  const tip = { state: initialChainState(genesis, chainId), height: 0, time: genesis.time };
+  const tip = { state: initialChainState(genesis, chainId), height: 0, time: genesis.time, holdings: [] };
   const watched = new WeakSet<SettlementLedger>();
 
-  function advance({ state, executed: { height } }: SettlementLedger, time: number): void {
+  function advance({ state, accounts, executed: { height } }: SettlementLedger, time: number): void {
     if (state.netting !== tip.state.netting || state.institutions !== tip.state.institutions)
       recorder.record({ kind: "netting-orders", height, members: standingOrders(state) });
     const banks = state.institutions === tip.state.institutions ? [] : ownPolicies(state);
     if (banks.length > 0) recorder.record({ kind: "own-policies", height, banks });
-    Object.assign(tip, { state, height, time });
+    Object.assign(tip, { state, height, time, holdings: state.links ? holdingsOn(state, accounts) : [] });
   }
 
   function watch(ledger: SettlementLedger, isCorrect: boolean): SettlementLedger {

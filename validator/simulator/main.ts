@@ -138,6 +138,7 @@ const nothingObserved = {
   strategies: [],
   attacked: [],
   features: [],
+  happened: [],
   blocks: 0,
   healedIn: 0,
   digest: "",
@@ -149,6 +150,7 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
   const elapsed = () => performance.now() - started;
   const tally = createAttackTally();
   const pairs = createPairTally(features.filter((each) => probabilityOf(each, options) > 0).map(({ name }) => name));
+  const happened: string[] = [];
   const healing: number[] = [];
   const failed: number[] = [];
   let [begun, done, blocks] = [0, 0, 0];
@@ -159,6 +161,7 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
     blocks += verdict.blocks;
     tally.add(verdict);
     pairs.add(verdict.features);
+    happened.push(...verdict.happened);
     if (verdict.kind === "passed") healing.push(verdict.healedIn);
     else {
       failed.push(verdict.seed);
@@ -180,6 +183,8 @@ async function runMany({ first, count, limit, workers }: Search): Promise<never>
   healing.sort((a, b) => a - b);
   const at = (share: number) => ((healing[Math.floor(share * (healing.length - 1))] ?? 0) / 1000).toFixed(1);
   console.log(`worlds in which two features both took effect:\n${pairs.describe()}`);
+  for (const [what, worlds] of Map.groupBy(happened.sort(), (each) => each))
+    console.log(`worlds with ${what}: ${worlds.length}`);
   console.log(`worlds in which a strategy attacked/played: ${tally.describe() || "none"}`);
   console.log(`settled blocks ${blocks}; virtual time to heal: p50 ${at(0.5)} s, p99 ${at(0.99)} s, max ${at(1)} s`);
   for (const seed of failed) console.log(`failed: ${replayCommand(seed)}`);

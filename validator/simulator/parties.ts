@@ -19,15 +19,22 @@ export const troubledBanks = [2, 3];
 export const funderAccount = banks.length;
 export const funderLimit = 1_500;
 
+/** With links each bank has a third account, which only `links/trade.ts` uses: a small one with this debit cap at most. */
+export const tradeAccountOf = (bank: number): number => 2 * banks.length + bank;
+export const isTradeAccount = (account: number): boolean => account >= tradeAccountOf(0);
+export const tradeCap = 500;
+
+const accountNames = [undefined, "second", "trade"];
+
 /** Returns how governance names an account. */
 export const accountNamed = (account: number) => ({
   institution: bicOf(ownerOf(account)),
   currency: "EUR",
-  ...(account >= banks.length && { name: "second" }),
+  ...(account >= banks.length && { name: accountNames[Math.floor(account / banks.length)]! }),
 });
 
 export const accountOf = ({ institution, name }: { institution: string; name?: string | undefined }): number =>
-  bankOf(institution) + (name ? banks.length : 0);
+  bankOf(institution) + banks.length * Math.max(0, accountNames.indexOf(name));
 
 export const siteOf = (node: number): string => `site-${node}`;
 /** Returns the node that runs a seat, which is the first number in its name. */

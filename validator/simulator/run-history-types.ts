@@ -2,6 +2,7 @@
  * The history of a world for the checkers: facts in order, about correct members and what reached them. Only genuine
  * evidence is recorded: a vote that its signer never signed is no fact.
  */
+
 import type { LiquidityOrder } from "../../protocol/codec/liquidity-order.ts";
 import type { Priority, RecordType } from "../../protocol/codec/record-types.ts";
 import type { Ballot, Block, Digest, SeatIndex } from "../../protocol/consensus/types.ts";
@@ -9,6 +10,7 @@ import type { Action, Authority } from "../../protocol/ledger/state/governance/a
 import type { ReceiptName } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { NotificationKind } from "../../protocol/ledger/trees/notifications.ts";
 import type { Electorate } from "./epoch-voting-power.ts";
+import type { Entry, Holding } from "./links/books.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
 
 /** Virtual time in which a healed world must do what it is asked, ms. */
@@ -139,26 +141,35 @@ export type Fact = { readonly at: number } & (
       readonly account: number;
       readonly amount: number;
     }
-  /** The chain is `here` among linked ones. By account: the hub's `openings`, and the credits that a restore has `undone`. */
+  /**
+   * The chain is `here` among linked ones. `homes`: each bank's first. `openings`, `caps`: the hub's first, by account.
+   * `past`: the banks' books up to this chain's restore, which was to the height `from`.
+   */
   | {
       readonly kind: "linked";
       readonly here: string;
       readonly homes: readonly string[];
-      readonly move: { readonly bank: number; readonly to: string };
-      readonly openings: readonly bigint[];
-      readonly undone: readonly bigint[];
+      readonly openings: readonly number[];
+      readonly caps: readonly number[];
+      readonly past: readonly Entry[];
+      readonly from: number;
     }
-  /** A linked chain settled the payment while this one was at the height. */
-  | ({ readonly kind: "paid-elsewhere"; readonly chain: string; readonly height: number } & SubmittedPayment)
-  /** No link has anything to carry. `books`: of each honest chain, the hub first. */
+  /** A linked chain settled a payment or was restored, while this one was at the height. */
+  | { readonly kind: "elsewhere"; readonly height: number; readonly entry: Entry }
+  /** Governors want the bank to move, while this chain is at the height. */
+  | { readonly kind: "move"; readonly height: number; readonly bank: number; readonly to: string }
+  /** What all honest chains have, the hub first, while this one is at the height. */
+  | { readonly kind: "holdings"; readonly height: number; readonly holdings: readonly Holding[] }
+  /** The same when no link has anything to carry, with each chain's copy of the banks. */
   | {
       readonly kind: "at-rest";
       readonly height: number;
-      readonly books: readonly {
-        readonly chain: string;
-        readonly banks: readonly { readonly key: string; readonly suspended: boolean; readonly home: string }[];
-        readonly balances: readonly bigint[];
-      }[];
+      readonly holdings: readonly Holding[];
+      readonly directories: readonly (readonly {
+        readonly key: string;
+        readonly suspended: boolean;
+        readonly home: string;
+      }[])[];
     }
   /** A block had the message, and left it to be sent again. */
   | { readonly kind: "deferred"; readonly message: string; readonly code: number }

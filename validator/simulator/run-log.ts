@@ -1,5 +1,7 @@
 /** The log of a run, line by line, with a digest of all of it. Equal digests mean equal runs of a seed. */
+
 import { createHash } from "node:crypto";
+import { describeHoldings } from "./links/books.ts";
 import { type Fact, type FactOf, shortHash } from "./run-history-types.ts";
 
 export interface Trace {
@@ -126,15 +128,19 @@ function describePartyFact(
     case "own-policies":
       return `banks' own orders in force after block ${fact.height}: ${JSON.stringify(fact.banks)}`;
     case "linked":
-      return `the chain is ${fact.here}, and bank ${fact.move.bank} may move to ${fact.move.to}`;
+      return `the chain is ${fact.here}`;
+    case "move":
+      return `bank ${fact.bank} is to move to ${fact.to}`;
     case "swept":
       return `block ${fact.height} sweeps ${JSON.stringify(fact.sweeps)}`;
     case "notified":
       return `block ${fact.height} tells bank ${fact.institution}: ${fact.about} of ${fact.amount} on account ${fact.account}`;
-    case "paid-elsewhere":
-      return `account ${fact.debtor} pays ${fact.amount} to ${fact.creditor} in ${fact.chain}`;
+    case "elsewhere":
+      return `elsewhere: ${JSON.stringify(fact.entry)}`;
+    case "holdings":
+      return describeHoldings(fact.holdings);
     case "at-rest":
-      return `links rest: ${fact.books.map(({ chain, balances }) => `${chain} holds ${balances.join(" ")}`).join("; ")}`;
+      return `links rest: ${describeHoldings(fact.holdings)}`;
     case "deferred":
       return `message ${shortHash(fact.message)} has to be sent again: ${fact.code}`;
     case "void":

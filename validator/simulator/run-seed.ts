@@ -40,6 +40,8 @@ export type SeedResult = {
   readonly attacked: readonly string[];
   /** Names of the features that took effect. */
   readonly features: readonly string[];
+  /** See `Workload.happened`. Each begins with its feature. */
+  readonly happened: readonly string[];
   /** Height of the highest settled block. */
   readonly blocks: number;
   /** Virtual milliseconds from healing until everything had settled. */
@@ -81,6 +83,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
     strategies: [...scenario.faulty.values()].map(({ name }) => name),
     attacked: [...first.attackers.union(world.attackers)].flatMap((seat) => scenario.faulty.get(seat)?.name ?? []),
     features: [...run.effective],
+    happened: workloads.flatMap(({ name, happened = [] }) => [...happened].map((what) => `${name}: ${what}`)),
     blocks: world.progress.height(),
     healedIn: run.healedIn,
     digest: trace.digest(),

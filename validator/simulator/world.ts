@@ -287,7 +287,7 @@ export function createWorld(
 
 /** A shard gets its accounts later, and empty. */
 const openingsOf = ({ chain, openings }: Swarm) =>
-  chain.genesis.shard ? new Array<bigint>(2 * banks.length).fill(0n) : openings;
+  chain.genesis.shard ? new Array<bigint>(3 * banks.length).fill(0n) : openings;
 
 async function request({ swarm, dice, running }: HostileWorld, transaction: GovernanceTransaction | undefined) {
   if (!transaction || running().length === 0) return false;

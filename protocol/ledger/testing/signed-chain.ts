@@ -84,7 +84,12 @@ export function proveHeight(ledger: SettlementLedger, at: number, time: number):
 }
 
 /** Returns the arguments of `createSignedChain` for a chain that continues from the ledger's present state. */
-export function restorePoint(ledger: SettlementLedger, name = "restored", afterMs = 0, corrections?: ActionDocument[]) {
+export function restorePoint(
+  ledger: Pick<SettlementLedger, "snapshot" | "executed" | "state">,
+  name = "restored",
+  afterMs = 0,
+  corrections?: ActionDocument[],
+) {
   const content = unwrap(decodeSnapshot(ledger.snapshot()));
   const { height, root: stateRoot } = ledger.executed;
   const restored = { chainId: ledger.state.chainId, height, stateRoot, settledHeight: height, corrections };

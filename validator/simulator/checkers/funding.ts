@@ -2,7 +2,7 @@
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { pendingId } from "../../../protocol/codec/pending-payment.ts";
-import { funderAccount, funderLimit, ownerOf } from "../parties.ts";
+import { accountOf, funderAccount, funderLimit, isTradeAccount, ownerOf, tradeCap } from "../parties.ts";
 import {
   grantedActions,
   type History,
@@ -16,7 +16,7 @@ import { listGovernedBookings } from "./governed-money.ts";
 const isRequest = ({ type, debtor, creditor }: SubmittedPayment): boolean =>
   type === "liquidity-transfer" && ownerOf(debtor) !== ownerOf(creditor);
 
-/** Returns how far each account may be overdrawn, minor units. Only a funder's may, by its limit. */
+/** Returns how far each account may be overdrawn, minor units. Only a funder's may, by its limit, and a trade account. */
 export function listDebitCaps({
   facts,
   submitted,
@@ -24,9 +24,12 @@ export function listDebitCaps({
 }: Pick<History, "facts" | "submitted" | "openings">): number[] {
   // The decision that named the funder may be in the chain from which this one was restored.
   const hasFunder =
-    grantedActions(facts).some(({ action }) => action.kind === "relimit" && action.debitCap) ||
-    submitted.values().some(({ payments }) => payments.some(isRequest));
-  return openings.map((_, account) => (hasFunder && account === funderAccount ? funderLimit : 0));
+    grantedActions(facts).some(
+      ({ action }) => action.kind === "relimit" && action.debitCap && accountOf(action) === funderAccount,
+    ) || submitted.values().some(({ payments }) => payments.some(isRequest));
+  return openings.map((_, account) =>
+    isTradeAccount(account) ? tradeCap : hasFunder && account === funderAccount ? funderLimit : 0,
+  );
 }
 
 export function checkFunding({ facts, submitted }: Pick<History, "facts" | "submitted">): readonly Violation[] {

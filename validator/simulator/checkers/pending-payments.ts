@@ -4,7 +4,7 @@ import { isPending, receiptCode } from "../../../protocol/ledger/state/receipt-c
 import { simEpochMs } from "../ports/sim-clock.ts";
 import { type History, settledBlocks, shortHash, type Violation } from "../run-history-types.ts";
 import { listDebitCaps } from "./funding.ts";
-import { listBookingsWithSweeps } from "./governed-money.ts";
+import { listGovernedBookings } from "./governed-money.ts";
 
 const held = receiptCode("held");
 /** These end a hold before anything else in a block, even if its deadline has come too. */
@@ -12,7 +12,8 @@ const voiding = [receiptCode("key-revoked"), receiptCode("chain-restored"), rece
 
 /**
  * Only a pending payment is resolved, and only once. A hold times out in the first block that is dated at or after its
- * deadline, and in no other. No account holds more than it has. Only a funder's has a debit cap, which is its limit.
+ * deadline, and in no other. No account holds or pays more than it has with its debit cap. Only a link may
+ * take more, as a debt.
  */
 export function checkPendingPayments({
   facts,
@@ -23,7 +24,8 @@ export function checkPendingPayments({
   /** The deadline of a hold; infinite for other payments. */
   const open = new Map<string, number>();
   const free = listDebitCaps({ facts, submitted, openings }).map((cap, account) => cap + Number(openings[account]));
-  const bookings = Map.groupBy(listBookingsWithSweeps(facts), ({ height }) => height);
+  const bookings = Map.groupBy(listGovernedBookings(facts), ({ height }) => height);
+  const swept = new Map(facts.filter((fact) => fact.kind === "swept").map(({ height, sweeps }) => [height, sweeps]));
   function apply(hash: string, index: number, debit: number, credit: number): void {
     const { debtor = 0, creditor = 0, amount = 0 } = submitted.get(hash)?.payments[index] ?? {};
     if (debtor === creditor) return;
@@ -33,6 +35,7 @@ export function checkPendingPayments({
   for (const { height, time = 0, messages, resolutions = [], at } of settledBlocks(facts)) {
     const report = (rule: string, detail: string) =>
       violations.push({ rule, detail: `${detail} in block ${height}`, at });
+    const least = free.map((amount) => Math.min(0, amount));
     for (const { hash, codes } of messages)
       for (const [i, code] of codes.entries()) {
         const deadline =
@@ -50,7 +53,9 @@ export function checkPendingPayments({
     }
     for (const [name, deadline] of open) if (deadline <= time) report("hold deadline", `${name} is still held`);
     for (const { account, amount } of bookings.get(height) ?? []) free[account]! += amount;
-    if (free.some((amount) => amount < 0)) report("holds are covered", `the accounts have ${free} to spend`);
+    if (free.some((amount, account) => amount < least[account]!))
+      report("holds are covered", `the accounts have ${free} to spend`);
+    for (const [account, amount] of swept.get(height) ?? []) free[account]! += amount;
   }
   return violations;
 }

@@ -85,13 +85,13 @@ export function checkReservations({
   const caps = listDebitCaps({ facts, submitted, openings });
   const bookings = Map.groupBy(listBookingsWithSweeps(facts), ({ height }) => height);
   // A move ends the bank's orders, in a block that only the chain knows.
-  const moving = facts.find((fact) => fact.kind === "linked")?.move.bank;
+  const moving = facts.flatMap((fact) => (fact.kind === "move" ? fact.bank : []));
   for (const block of settledBlocks(facts)) {
     const { height, messages, crossings = [], at } = block;
     const report: Report = (rule, detail) => violations.push({ rule, detail: `${detail} in block ${height}`, at });
     const orders = messages
       .flatMap(({ hash, codes }) => (codes[0] === applied && submitted.get(hash)?.order) || [])
-      .filter(({ account }) => ownerOf(account) !== moving);
+      .filter(({ account }) => !moving.includes(ownerOf(account)));
     for (const order of orders) books[order.account]!.order(order, report);
     const settled = listSettled(block, submitted);
     for (const { debtor, creditor, amount, purpose } of settled) {

@@ -32,6 +32,8 @@ export interface Workload {
   readonly finale?: Step;
   /** Returns whether the chain shows that the feature was used. Only then has it met the others. */
   tookEffect(world: HostileWorld): boolean;
+  /** Names what has happened in this run, of the things that it leaves to chance. A search counts the worlds for each. */
+  readonly happened?: ReadonlySet<string>;
   /** Ends the chain, and returns the world of the one that continues it; undefined if there is none. */
   successor?(world: HostileWorld): Promise<HostileWorld | undefined>;
 }

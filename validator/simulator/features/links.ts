@@ -1,28 +1,36 @@
 /**
- * The validators run a hub or a shard, and bare ledgers the other chains. Bank 1 pays elsewhere, and a troubled bank
- * moves in or out. Relayers lose, delay, replay and forge, and one shard invents money. `checkers/links.ts` judges.
+ * The validators run a hub or a shard, and bare ledgers the other chains. Banks overdraw, move and resend what was
+ * undone, and bare ledgers are restored to any height, all in any order. Relayers lose, delay, replay and forge, and one
+ * shard invents money and debts. `checkers/links.ts` judges.
  */
 
-import { isMoving } from "../../../protocol/ledger/state/links/homes.ts";
+import { homeOf, isMoving, paysOn } from "../../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
-import { findLink } from "../../../protocol/ledger/state/links/state.ts";
-import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
-import { message } from "../../../protocol/ledger/testing/chain.ts";
-import { trueTime } from "../../driver/testing/swarm.ts";
-import { creditsUpTo } from "../checkers/links.ts";
+import { readBooks } from "../checkers/links.ts";
 import type { Dice } from "../dice.ts";
-import { bareEnd, type End, shippedEnd } from "../links/ends.ts";
-import { createRelayer, type Relayer } from "../links/relayer.ts";
-import { banks, bicOf, ownerOf, troubledBanks } from "../parties.ts";
+import { listHappenings } from "../links/happenings.ts";
+import { connect, hostile, type Network } from "../links/network.ts";
+import { createTraders } from "../links/trade.ts";
+import { chainNames, dueStep } from "../links/views.ts";
+import {
+  accountNamed,
+  banks,
+  bicOf,
+  funderAccount,
+  funderLimit,
+  ownerOf,
+  tradeAccountOf,
+  tradeCap,
+  troubledBanks,
+} from "../parties.ts";
 import { livenessBoundMs } from "../run-history-types.ts";
 import type { HostileWorld } from "../world.ts";
 import type { Feature } from "./feature.ts";
 
-const shards = ["p", "q"];
-/** A shard that is nobody's home, so that it may take nothing out. */
-const hostile = "hostile";
-const mover = troubledBanks[0]!;
-const relayMs = 400;
+/** The other features need banks 0 and 3 where the validators are. */
+const movers = [1, troubledBanks[0]!];
+/** Rounds of its own after the world has healed, since money takes seconds to cross; and the longest one, ms. */
+const [ownRounds, maxRoundMs] = [5, 2_500];
 
 /** Their workloads govern banks, money or governors, which a shard leaves to its hub. */
 const needHub = ["proposals", "admission", "funding", "funder", "limits", "theft", "suspension", "volumes"];
@@ -39,166 +47,134 @@ export const links: Feature = {
   },
   create(dice) {
     const carried: Uint8Array[] = [];
-    let chains: Chains | undefined;
+    const happened = new Set<string>();
+    const traders = createTraders(dice);
+    let network: Network;
+
+    function round(): void {
+      if (dice.chance(0.5)) traders.resend(network);
+      traders.pay(network);
+      inventMoney(network.world, dice);
+      if (!network.isLinked()) return;
+      governBanks(network, dice);
+      if (dice.chance(0.25)) beginMove(network, dice, happened);
+      if (dice.chance(0.15)) restoreBareChain(network, dice, happened);
+    }
+
     return {
+      happened,
       async prepare(world) {
-        const lost = chains?.world;
-        chains?.stop();
-        chains = connect(world, carried, lost);
-        const isOpen = () => !world.tip.state.links?.awaitsHub && Boolean(world.tip.state.issued["EUR"]);
-        if (!(await world.until(isOpen))) world.report("money arrives", "the shard does not hear from its hub");
+        const lost = world.generation > 0 ? network : undefined;
+        lost?.stop();
+        recordLinked(world, lost?.world);
+        network = connect(world, carried);
+        network.start();
+        const isOpen = () =>
+          world.tip.holdings.some(({ account, balance }) => account === 0 && balance > 0) &&
+          paysOn(world.tip.state, world.tip.state.institutions[0]!);
+        if (!(await world.until(isOpen))) world.report("money arrives", "the chain does not hear from its links");
       },
-      round(world) {
-        payElsewhere(world, dice);
-        inventMoney(world, dice);
-        const hub = chains!.end(hubName);
-        const bank = troubledBanks[1]!;
-        const kind = hub.state().institutions[bank]!.suspended ? "resume-institution" : "suspend-institution";
-        if (world.others!.chains.has(hubName) && dice.chance(0.1)) hub.govern(kind, { kind, bic: bicOf(bank) });
-        if (dice.chance(0.4)) advanceMove(chains!);
-      },
+      round,
       async finish(world) {
-        chains!.calmDown();
-        // A hold may keep the move open for a minute.
-        if (!(await world.until(() => advanceMove(chains!), 2 * livenessBoundMs)))
-          return world.report("money arrives", `the move of bank ${mover} does not end`);
-        await comeToRest(chains!);
-        if (!(await world.until(() => hasSavedMove(world))))
-          world.report("money arrives", `no checkpoint contains the move of bank ${mover}`);
-        payElsewhere(world, dice);
+        for (let i = 0; i < ownRounds && !world.violation(); i++) {
+          round();
+          await world.until(() => false, dice.below(maxRoundMs));
+        }
+        // The validators' restore then finds moves and money on their way.
+        if (world.scenario.features.includes("restore") && world.generation === 0) return;
+        network.calmDown();
+        if (!(await comeToRest(network))) return;
+        traders.resend(network);
         await world.decide([{ id: `across ${world.generation}` }]);
-        await comeToRest(chains!);
+        await world.until(world.progress.isAnswered);
+        if (await comeToRest(network)) for (const what of listHappenings(network)) happened.add(what);
       },
       tookEffect: ({ tip }) => tip.state.links?.all.some(({ height }) => height > 0) === true,
     };
   },
 };
 
-type Chains = ReturnType<typeof connect>;
-
-/** Starts the relayers of one world. `lost`: the world before its restore. */
-function connect(world: HostileWorld, carried: Uint8Array[], lost: HostileWorld | undefined) {
-  const { swarm, scenario, recorder } = world;
+/** `lost`: the world before its restore. */
+function recordLinked(world: HostileWorld, lost: HostileWorld | undefined): void {
+  const { swarm, scenario, recorder, others } = world;
   const { here, homes } = scenario.links!;
-  const others = world.others!;
-  const ends = new Map<string, End>([[here, shippedEnd(world, here)]]);
-  const end = (name: string) => ends.get(name) ?? ends.set(name, bareEnd(world, name)).get(name)!;
-  const relayers: Relayer[] = (here === hubName ? [...shards, hostile] : shards).flatMap((name) => {
-    if (name !== here && !lost) others.addShard(name, end(hubName).anchor());
-    return [
-      createRelayer(world, end(name), end(hubName), carried),
-      createRelayer(world, end(hubName), end(name), carried),
-    ];
-  });
-  for (const fact of lost?.recorder.facts ?? [])
-    if (fact.kind === "paid-elsewhere") recorder.record({ ...fact, height: 0 });
-  const target = homes[mover] === hubName ? "p" : hubName;
-  const { accounts } = others.chains.get(hubName)?.genesis ?? (lost ?? world).swarm.chain.genesis;
-  const openings = accounts.map(({ openingBalance }) => BigInt(openingBalance));
-  const kept = creditsUpTo(world.history(), swarm.chain.genesis.restored?.height ?? 0);
-  const undone = lost ? creditsUpTo(lost.history(), Infinity).map((sum, account) => sum - kept[account]!) : [];
-  recorder.record({ kind: "linked", here, homes, move: { bank: mover, to: target }, openings, undone });
-
-  let mood: "hostile" | "calm" | "stopped" = "hostile";
-  function relay(): void {
-    if (mood === "stopped") return;
-    for (const relayer of relayers) relayer.relay(mood === "hostile");
-    swarm.world.schedule(relayMs, relay);
+  const from = swarm.chain.genesis.restored?.height ?? 0;
+  if (lost) {
+    const { at: _, ...first } = lost.recorder.facts.find((fact) => fact.kind === "linked")!;
+    const past = [...readBooks(lost.history()).entries, { kind: "restore", chain: here, height: from } as const];
+    recorder.record({ ...first, past, from });
+    for (const fact of lost.recorder.facts) if (fact.kind === "move") recorder.record({ ...fact, height: 0 });
+    return;
   }
-  relay();
-  return {
-    world,
-    end,
-    target,
-    honest: relayers.filter((relayer) => !relayer.ends.includes(hostile)),
-    calmDown() {
-      mood = "calm";
-    },
-    stop() {
-      mood = "stopped";
-    },
-  };
-}
-
-/** Every bank tries to pay on every bare ledger, whatever its home. */
-function payElsewhere({ swarm, others, recorder, tip }: HostileWorld, dice: Dice): void {
-  const now = trueTime(swarm.world);
-  for (const [name, chain] of others!.chains) {
-    if (name === hostile) continue;
-    const { height } = chain.ledger().executed;
-    // The main accounts neither hold nor queue.
-    const payments = banks.map((debtor) => ({ debtor, creditor: dice.pick(banks), amount: 1 + dice.below(1_000) }));
-    const messages = payments.map((payment) => {
-      const id = 1 + height * banks.length + payment.debtor;
-      const header = { institution: payment.debtor, expiry: now + 60_000 };
-      return message(chain, `m${id}`, [{ ...payment, id, valueDate: dateAt(now) }], header);
-    });
-    for (const [i, code] of others!.execute(name, now, messages).entries())
-      if (code === 0) recorder.record({ kind: "paid-elsewhere", chain: name, height: tip.height, ...payments[i]! });
-  }
+  const { accounts } = (others!.chains.get(hubName) ?? swarm.chain).genesis;
+  const openings = accounts.map(({ openingBalance }) => openingBalance);
+  const caps = accounts.map(({ debitCap }, account) => (account === funderAccount ? funderLimit : debitCap));
+  recorder.record({ kind: "linked", here, homes, openings, caps, past: [], from });
 }
 
 function inventMoney({ others }: HostileWorld, dice: Dice): void {
   const ledger = others!.chains.get(hostile)?.ledger();
   if (!ledger?.accounts.count) return;
-  const amount = 1 + dice.below(1_000_000);
-  ledger.accounts.columns.balance[dice.pick(banks)]! += amount;
+  const amount = dice.pick([1, -1]) * (1 + dice.below(1_000_000));
+  ledger.accounts.columns.balance[dice.below(ledger.accounts.count)]! += amount;
   Object.assign(ledger.state.issued, { EUR: ledger.state.issued["EUR"]! + amount });
   Object.assign(ledger.state.links!, { unswept: true });
 }
 
-/** Takes the move's next step if it can. Returns whether none is left. */
-function advanceMove({ world, end, target }: Chains): boolean {
-  const { features, links: layout } = world.scenario;
-  // The command that moves a bank waits for backups that have the move. Here it follows the restore instead.
-  if (features.includes("volumes") || (features.includes("restore") && world.generation === 0)) return true;
+function governBanks({ world, end }: Network, dice: Dice): void {
   const hub = end(hubName);
-  const { institutions, links: section } = hub.state();
-  const bank = institutions[mover]!;
-  if (bank.moves === 2) return true;
-  if (!findLink(section, "p")) return false;
-  const action = { kind: "set-home" as const, bics: [bicOf(mover)], home: target };
-  const { departures } = layout!.homes[mover] === hubName ? section! : findLink(section, "p")!;
-  if (!isMoving(bank)) hub.govern("move", { ...action, moving: true });
-  else if (departures?.[mover]) hub.govern("move", action);
-  return false;
+  const bank = troubledBanks[1]!;
+  const kind = hub.state().institutions[bank]!.suspended ? "resume-institution" : "suspend-institution";
+  if (world.others!.chains.has(hubName) && dice.chance(0.1)) hub.demand(kind, { kind, bic: bicOf(bank) });
+  const account = tradeAccountOf(dice.pick(movers));
+  const debitCap = tradeCap - (hub.holdings()[account]?.cap ?? 0);
+  if (dice.chance(0.15)) hub.propose("cap", { kind: "relimit", ...accountNamed(account), debitCap });
 }
 
-/** The command that moves a bank waits for this between its steps. */
-function hasSavedMove({ swarm, tip }: HostileWorld): boolean {
-  const { movedAt = 0 } = tip.state.links!;
-  if (movedAt <= (swarm.chain.genesis.restored?.height ?? 0)) return true;
-  return swarm.nodes.some(({ events }) => events.some((each) => each.kind === "checkpoint" && each.height >= movedAt));
+function beginMove({ world, end, stateOf, holdings }: Network, dice: Dice, happened: Set<string>): void {
+  const bank = dice.pick(movers);
+  const row = stateOf(hubName).institutions[bank]!;
+  if (world.scenario.features.includes("volumes") || isMoving(row)) return;
+  const home = dice.pick(chainNames.filter((name) => name !== homeOf(row)));
+  if (!row.moves && holdings().some(({ account, balance, pays }) => ownerOf(account) === bank && pays && balance < 0))
+    happened.add("an overdrawn bank that is told to move");
+  world.recorder.record({ kind: "move", height: world.tip.height, bank, to: home });
+  end(hubName).propose(`move ${bank}`, { kind: "set-home", bics: [bicOf(bank)], home, moving: true });
 }
 
-/** Returns every honest chain's books after its newest block; undefined if no running member has executed that. */
-function readBooks({ world: { swarm, tip, others, running }, end }: Chains) {
-  const node = running().find((each) => swarm.status(each).executedHeight === tip.height);
-  if (node === undefined) return undefined;
-  const { accounts } = swarm.driver(node).services.directory();
-  return [hubName, ...shards].map((chain) => {
-    const columns = others!.chains.get(chain)?.ledger().accounts.columns;
-    const banks = end(chain)
-      .state()
-      .institutions.map(({ key, suspended, home = hubName }) => ({ key, suspended, home }));
-    return {
-      chain,
-      banks,
-      balances: accounts.map(({ balance }, i) => (columns ? BigInt(columns.balance[i]!) : balance)),
-    };
-  });
+function restoreBareChain({ world, stateOf, observe }: Network, dice: Dice, happened: Set<string>): void {
+  const { others, recorder, tip } = world;
+  const chain = dice.pick(chainNames.filter((name) => others!.chains.has(name)));
+  const isDuringMove = movers.some((bank) => dueStep(stateOf, bank));
+  const height = others!.restore(chain, (bound) => dice.below(dice.chance(0.5) ? bound : Math.min(bound, 12)));
+  if (height === undefined) return;
+  if (isDuringMove) happened.add("a restore during a move");
+  recorder.record({ kind: "elsewhere", height: tip.height, entry: { kind: "restore", chain, height } });
+  observe();
 }
 
-/** Waits until nothing is left to sweep or to carry, and records the books. */
-async function comeToRest(chains: Chains): Promise<void> {
-  const { world, honest } = chains;
-  const busy = () => honest.filter((relayer) => !relayer.isAtRest()).map(({ ends }) => ends.join(" to "));
-  const isSwept = () =>
-    readBooks(chains)?.every(({ chain, banks, balances }) =>
-      balances.every((balance, account) => balance <= 0n || banks[ownerOf(account)]?.home === chain),
-    ) === true;
-  if (await world.until(() => busy().length === 0 && isSwept()))
-    world.recorder.record({ kind: "at-rest", height: world.tip.height, books: readBooks(chains)! });
-  else
-    world.report("money arrives", busy().length > 0 ? `no packet gets from ${busy()}` : "money stays outside its home");
+/** Waits until no move is open and nothing is left to sweep or to carry, and records what the chains have. */
+async function comeToRest({ world, stateOf, holdings, listBusy }: Network): Promise<boolean> {
+  const { tip, recorder, council } = world;
+  function findUnrest(): string {
+    const moving = movers.find((bank) => dueStep(stateOf, bank));
+    if (moving !== undefined) return `the move of bank ${moving} does not end`;
+    if (listBusy().length > 0) return `no packet gets from ${listBusy()}`;
+    const { institutions } = stateOf(hubName);
+    const stray = holdings().find(
+      ({ chain, account, balance }) => balance !== 0 && homeOf(institutions[ownerOf(account)]!) !== chain,
+    );
+    if (stray) return `account ${stray.account} keeps ${stray.balance} in ${stray.chain}, outside its home`;
+    return council.isIdle() ? "" : "governance does not decide";
+  }
+  // A hold may keep a move open for a minute.
+  if (!(await world.until(() => findUnrest() === "", 3 * livenessBoundMs))) {
+    world.report("money arrives", findUnrest());
+    return false;
+  }
+  const directories = chainNames.map((name) =>
+    stateOf(name).institutions.map((bank) => ({ key: bank.key, suspended: bank.suspended, home: homeOf(bank) })),
+  );
+  recorder.record({ kind: "at-rest", height: tip.height, holdings: holdings(), directories });
+  return true;
 }

@@ -17,29 +17,41 @@ interface Backup {
   readonly parts: readonly Omit<StatePart, "index">[];
 }
 
+const checkpointInterval = 5;
+
 export const restore: Feature = {
   name: "restore",
   probability: 0.12,
   shape: ({ parameters, rounds }) => ({
-    parameters: { ...parameters, checkpointInterval: 5 },
+    parameters: { ...parameters, checkpointInterval },
     rounds: Math.ceil(rounds / 2),
   }),
   create(dice) {
     const backups: Backup[] = [];
+    let isLost = false;
 
-    function backUp({ swarm, running, generation }: HostileWorld): void {
+    function backUp({ swarm, running, generation, others }: HostileWorld): void {
       if (generation > 0 || running().length === 0) return;
       // A copy may fail with its member's disk, or never end if the process dies.
       readBackup(swarm.nodes[dice.pick(running())]!.store!).then(
-        (backup) => backup && backups.push(backup),
+        (backup) => backup && backup.height >= (others?.linkedAt ?? 0) && backups.push(backup),
         () => {},
       );
     }
 
+    /** Links do most of their work between the rounds and after them. */
+    function keepBackingUp(world: HostileWorld): void {
+      if (isLost) return;
+      if (world.tip.height >= (backups.at(-1)?.height ?? 0) + 2 * checkpointInterval) backUp(world);
+      world.swarm.world.schedule(500, () => keepBackingUp(world));
+    }
+
     return {
+      prepare: (world) => world.scenario.links && keepBackingUp(world),
       round: backUp,
       finish: backUp,
       async successor(world) {
+        isLost = true;
         for (let i = 0; i < 30 && backups.length === 0; i++) {
           backUp(world);
           await world.until(() => backups.length > 0, 1_000);

@@ -15,6 +15,8 @@ import type { PacketQuery, PacketResult } from "../../driver/service-interfaces.
 import { trueTime, watchProcess } from "../../driver/testing/swarm.ts";
 import type { Motion } from "../council.ts";
 import type { HostileWorld } from "../world.ts";
+import type { Holding } from "./books.ts";
+import { holdingsOn } from "./views.ts";
 
 export interface End {
   readonly name: string;
@@ -25,12 +27,18 @@ export interface End {
   packet(query: PacketQuery): PacketResult | undefined;
   submit(message: Uint8Array): void;
   /** Asks for what must be granted, unless the last request with this purpose is still open. */
-  govern(purpose: string, action: ActionDocument): void;
+  demand(purpose: string, action: ActionDocument): void;
+  /** The same for what the chain may refuse. */
+  propose(purpose: string, action: ActionDocument): void;
+  holdings(): readonly Holding[];
 }
 
 export function shippedEnd(world: HostileWorld, name: string): End {
   const { swarm, tip, dice, running, council } = world;
   const motions = new Map<string, Motion>();
+  const ask = (move: (action: ActionDocument) => Motion) => (purpose: string, action: ActionDocument) => {
+    if (motions.get(purpose)?.outcome !== "open") motions.set(purpose, move(action));
+  };
   return {
     name,
     state: () => tip.state,
@@ -43,28 +51,29 @@ export function shippedEnd(world: HostileWorld, name: string): End {
         .submit(message, undefined, "")
         .catch((error: unknown) => alive() && swarm.nodes[node]?.failures.push(error));
     },
-    govern(purpose, action) {
-      if (motions.get(purpose)?.outcome !== "open") motions.set(purpose, council.demand(action));
-    },
+    demand: ask(council.demand),
+    propose: ask(council.propose),
+    holdings: () => tip.holdings,
   };
 }
 
 export function bareEnd({ swarm, others }: HostileWorld, name: string): End {
   const { chains, peer, execute, govern } = others!;
-  const chain = chains.get(name)!;
+  const chain = () => chains.get(name)!;
   const now = () => trueTime(swarm.world);
   return {
     name,
-    state: () => chain.ledger().state,
+    state: () => chain().ledger().state,
     anchor: () => peer(name, now()),
     packet({ name: link, heldPages, knownOutbox }) {
-      const isIdle = chain.ledger().executed.height === 0 || chain.now() < now() - 60_000;
-      if (isIdle || chain.ledger().state.links?.unswept) execute(name, now());
-      const ledger = chain.ledger();
+      const isIdle =
+        chain().ledger().executed.height === (chain().genesis.restored?.height ?? 0) || chain().now() < now() - 60_000;
+      if (isIdle || chain().ledger().state.links?.unswept) execute(name, now());
+      const ledger = chain().ledger();
       const { height } = ledger.executed;
       const own = findLink(ledger.state.links, link);
       if (!own) return undefined;
-      const known = { outbox: toHex(outboxHash(own.outbox)), height, time: chain.now() };
+      const known = { outbox: toHex(outboxHash(own.outbox)), height, time: chain().now() };
       if (known.outbox === knownOutbox) return { ...known, message: new Uint8Array(0) };
       const packet = encodePacket(
         ledger.outboxProof(link, height, heldPages)!,
@@ -74,6 +83,11 @@ export function bareEnd({ swarm, others }: HostileWorld, name: string): End {
       return { ...known, message: buildPacketMessage(own.peer.chainId, packet) };
     },
     submit: (message) => void execute(name, now(), [unwrap(checkMessage(message))]),
-    govern: (_, action) => govern(name, now(), action),
+    demand(_, action) {
+      const reason = govern(name, now(), action);
+      if (reason !== "") throw new Error(`${name} refuses ${action.kind}: ${reason}`);
+    },
+    propose: (_, action) => void govern(name, now(), action),
+    holdings: () => holdingsOn(chain().ledger().state, chain().ledger().accounts),
   };
 }

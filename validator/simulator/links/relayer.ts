@@ -21,17 +21,21 @@ export function createRelayer({ swarm, dice }: HostileWorld, from: End, to: End,
   const link = () => findLink(to.state().links, name);
   /** The sender's newest outbox, and a height from which on it has been so. */
   let newest = { outbox: "", height: 0 };
-  const isTaken = () => link()?.peer.chainId === from.state().chainId && link()!.height >= newest.height;
+  let sender = from.state().chainId;
+  const isTaken = () =>
+    [sender, link()?.peer.chainId].every((id) => id === from.state().chainId) && link()!.height >= newest.height;
 
   function renewTrust(): void {
     const trusted = link()?.peer;
     const peer = from.anchor();
     if (trusted?.chainId !== peer.chainId || trusted.time + defaultTrustingPeriod <= peer.time)
-      to.govern(`trust ${name}`, { kind: "set-link", name, peer });
+      to.demand(`trust ${name}`, { kind: "set-link", name, peer });
   }
 
   function fetch(): Uint8Array | undefined {
     const known = link();
+    // A restored chain uses heights again.
+    if (sender !== from.state().chainId) [sender, newest] = [from.state().chainId, { outbox: "", height: 0 }];
     if (known?.peer.chainId !== from.state().chainId) return undefined;
     const isCurrent = isTaken() && known.time > trueTime(swarm.world) - dayMs;
     const heldPages = to.state().links?.pages ?? [];

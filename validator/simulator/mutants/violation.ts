@@ -18,6 +18,7 @@ export type Property =
   | "governance can act"
   | "no stale proposal"
   | "money arrives"
+  | "no money is made"
   | "pays at home"
   | "reservation"
   | "newest order"

@@ -10,6 +10,7 @@ const rules: readonly Property[] = [
   "revocation",
   "no stale proposal",
   "money arrives",
+  "no money is made",
   "pays at home",
   "reservation",
   "newest order",
@@ -26,6 +27,7 @@ const combinations = [
   "proposals",
   "reservations",
   "links,funding",
+  "links,restore",
 ];
 
 export const randomFeatures: readonly Scenario[] = combinations.map((names) => ({

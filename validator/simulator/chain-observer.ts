@@ -33,7 +33,7 @@ export function createChainObserver({ genesis, chainId }: Chain, recorder: Recor
       recorder.record({ kind: "netting-orders", height, members: standingOrders(state) });
     const banks = state.institutions === tip.state.institutions ? [] : ownPolicies(state);
     if (banks.length > 0) recorder.record({ kind: "own-policies", height, banks });
-    Object.assign(tip, { state, height, time, holdings: state.links ? holdingsOn(state, accounts) : [] });
+    Object.assign(tip, { state, height, time, holdings: state.links ? holdingsOn(state, accounts, time) : [] });
   }
 
   function watch(ledger: SettlementLedger, isCorrect: boolean): SettlementLedger {

@@ -4,14 +4,14 @@
  * shard invents money and debts. `checkers/links.ts` judges.
  */
 
-import { homeOf, isMoving, paysOn } from "../../../protocol/ledger/state/links/homes.ts";
+import { homeOf, isMoving } from "../../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
 import { readBooks } from "../checkers/links.ts";
 import type { Dice } from "../dice.ts";
 import { listHappenings } from "../links/happenings.ts";
 import { connect, hostile, type Network } from "../links/network.ts";
 import { createTraders } from "../links/trade.ts";
-import { chainNames, dueStep } from "../links/views.ts";
+import { chainNames, hasOpenMove } from "../links/views.ts";
 import {
   accountNamed,
   banks,
@@ -69,9 +69,7 @@ export const links: Feature = {
         recordLinked(world, lost?.world);
         network = connect(world, carried);
         network.start();
-        const isOpen = () =>
-          world.tip.holdings.some(({ account, balance }) => account === 0 && balance > 0) &&
-          paysOn(world.tip.state, world.tip.state.institutions[0]!);
+        const isOpen = () => world.tip.holdings[0]?.pays === true && world.tip.holdings[0].balance > 0;
         if (!(await world.until(isOpen))) world.report("money arrives", "the chain does not hear from its links");
       },
       round,
@@ -145,7 +143,7 @@ function beginMove({ world, end, stateOf, holdings }: Network, dice: Dice, happe
 function restoreBareChain({ world, stateOf, observe }: Network, dice: Dice, happened: Set<string>): void {
   const { others, recorder, tip } = world;
   const chain = dice.pick(chainNames.filter((name) => others!.chains.has(name)));
-  const isDuringMove = movers.some((bank) => dueStep(stateOf, bank));
+  const isDuringMove = movers.some((bank) => hasOpenMove(stateOf, bank));
   const height = others!.restore(chain, (bound) => dice.below(dice.chance(0.5) ? bound : Math.min(bound, 12)));
   if (height === undefined) return;
   if (isDuringMove) happened.add("a restore during a move");
@@ -157,7 +155,7 @@ function restoreBareChain({ world, stateOf, observe }: Network, dice: Dice, happ
 async function comeToRest({ world, stateOf, holdings, listBusy }: Network): Promise<boolean> {
   const { tip, recorder, council } = world;
   function findUnrest(): string {
-    const moving = movers.find((bank) => dueStep(stateOf, bank));
+    const moving = movers.find((bank) => hasOpenMove(stateOf, bank));
     if (moving !== undefined) return `the move of bank ${moving} does not end`;
     if (listBusy().length > 0) return `no packet gets from ${listBusy()}`;
     const { institutions } = stateOf(hubName);

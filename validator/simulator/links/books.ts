@@ -47,7 +47,8 @@ export class Books {
   readonly balances: number[];
   /** Every transfer that has ever settled, by id. */
   readonly transfers = new Map<string, Transfer>();
-  private readonly caps: number[];
+  /** By account: the highest debit cap so far. */
+  readonly caps: number[];
   private standing: Settled[] = [];
   /** Undone transfers whose receivers may not have been debited yet. */
   private reversing: Settled[] = [];

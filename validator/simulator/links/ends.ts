@@ -88,6 +88,6 @@ export function bareEnd({ swarm, others }: HostileWorld, name: string): End {
       if (reason !== "") throw new Error(`${name} refuses ${action.kind}: ${reason}`);
     },
     propose: (_, action) => void govern(name, now(), action),
-    holdings: () => holdingsOn(chain().ledger().state, chain().ledger().accounts),
+    holdings: () => holdingsOn(chain().ledger().state, chain().ledger().accounts, chain().now()),
   };
 }

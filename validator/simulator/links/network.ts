@@ -45,7 +45,7 @@ export function connect(world: HostileWorld, carried: Uint8Array[]) {
   /** Ends moves, and repeats those that a restored hub has lost, with none of the checks of `swarm link move`. */
   function followMoves(): void {
     for (const bank of banks) {
-      const step = dueStep(stateOf, bank);
+      const step = dueStep(stateOf(hubName), bank);
       if (!step || (mood === "hostile" && dice.chance(0.5))) continue;
       if (step.moving) recorder.record({ kind: "move", height: tip.height, bank, to: step.home });
       end(hubName).propose(`move ${bank}`, { kind: "set-home", bics: [bicOf(bank)], ...step });

@@ -9,7 +9,7 @@ import { message } from "../../../protocol/ledger/testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../../../protocol/ledger/testing/linked-chains.ts";
 import { Books, describeHoldings, type Finding, type Holding, spendableOf, type Transfer } from "./books.ts";
 import { Checkpoints } from "./checkpoints.ts";
-import { chainNames, dueStep, holdingsOn, route, shardNames } from "./views.ts";
+import { chainNames, dueStep, hasOpenMove, holdingsOn, route, shardNames } from "./views.ts";
 
 /** By bank, each of which has one account with its own index. */
 export const firstHomes = ["p", "q", hubName, "p"];
@@ -175,8 +175,7 @@ class Order {
 
   /** Returns whether the hub has granted the step. */
   private stepMove(bank: number, target: string): boolean {
-    const row = this.bankAtHub(bank);
-    const step = isMoving(row) ? { home: homeOf(row) } : { home: target, moving: true as const };
+    const step = dueStep(this.stateOf(hubName), bank) ?? { home: target, moving: true };
     return this.linked.govern(hubName, { kind: "set-home", bics: [bicOf(bank)], ...step }) === "";
   }
 
@@ -201,20 +200,30 @@ class Order {
   }
 
   private holdings(): Holding[] {
-    return chainNames.flatMap((name) => holdingsOn(this.stateOf(name), this.linked.ledger(name).accounts));
+    return chainNames.flatMap((name) => holdingsOn(this.stateOf(name), this.linked.ledger(name).accounts, this.linked.chain(name).now()));
   }
 
-  private listOpenMoves = () => [...firstHomes.keys()].filter((bank) => dueStep(this.stateOf, bank));
+  private listOpenMoves = () => [...firstHomes.keys()].filter((bank) => hasOpenMove(this.stateOf, bank));
 
   /** Does what the guide asks of governors after a restore, and relays until nothing changes. */
   private rest(): void {
     for (let round = 0, before = ""; round < maxRounds && before !== this.describe(); round++) {
-      before = this.describe();
+      before = round === 0 ? "" : this.describe();
       this.relayAll();
-      for (const bank of this.listOpenMoves()) if (this.stepMove(bank, dueStep(this.stateOf, bank)!.home)) before = "";
-      if (round === 0) before = "";
+      for (const bank of this.listOpenMoves()) if (dueStep(this.stateOf(hubName), bank) && this.stepMove(bank, hubName)) before = "";
+      if (before === this.describe() && this.repeatLostOrders()) before = "";
     }
     this.books.enter({ kind: "rest" });
+  }
+
+  /** A hub that has lost funding or a debit cap withholds what was paid with it. Returns whether an order was granted. */
+  private repeatLostOrders(): boolean {
+    if (!this.stateOf(hubName).links!.all.some(({ withheld }) => withheld)) return false;
+    const count = this.books.entries.length;
+    for (const transfer of this.books.listUndone()) if (transfer.debtor === undefined) this.govern(transfer);
+    for (const [bank, amount] of this.books.caps.entries())
+      if (amount > this.linked.ledger(hubName).accounts.columns.debitCap[bank]!) this.play({ kind: "cap", bank, amount });
+    return this.books.entries.length > count;
   }
 
   private checkRest(): Finding[] {

@@ -10,6 +10,8 @@ import {
   recentHomeOf,
 } from "../../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
+import { waitsForHub } from "../../../protocol/ledger/state/links/timing.ts";
+import { lostMovesOf } from "../../../protocol/ledger/links/recovery.ts";
 import type { Holding } from "./books.ts";
 
 /** The honest shards. */
@@ -18,13 +20,14 @@ export const chainNames = [hubName, ...shardNames];
 
 export type StateOf = (chain: string) => ChainState;
 
-export const holdingsOn = (state: ChainState, { count, columns }: Accounts): Holding[] =>
+/** `time`: the chain's newest block's, ms. */
+export const holdingsOn = (state: ChainState, { count, columns }: Accounts, time: number): Holding[] =>
   Array.from({ length: count }, (_, account) => ({
     chain: nameOf(state),
     account,
     balance: columns.balance[account]!,
     cap: columns.debitCap[account]!,
-    pays: paysOn(state, state.institutions[columns.institution[account]!]!),
+    pays: paysOn(state, state.institutions[columns.institution[account]!]!) && !waitsForHub(state.links, time),
   }));
 
 /** The hub may be late or restored, so a gateway lets a bank's home add to what the hub says. */
@@ -48,11 +51,16 @@ export function route(stateOf: StateOf, bank: number, settledOn: readonly string
   return isMoving(place) || settledOn.some((chain) => chain === home || chain === former) ? undefined : home;
 }
 
-/** Returns the fields of the `set-home` that is due: it ends a move, or repeats one that a restored hub has lost. */
-export function dueStep(stateOf: StateOf, bank: number): { home: string; moving?: true } | undefined {
-  const atHub = stateOf(hubName).institutions[bank]!;
-  if (isMoving(atHub)) return { home: homeOf(atHub) };
-  const rows = shardNames.flatMap((name) => stateOf(name).institutions[bank] ?? []);
-  const [newest] = rows.sort((a, b) => (b.moves ?? 0) - (a.moves ?? 0));
-  return (newest?.moves ?? 0) > (atHub.moves ?? 0) ? { home: homeOf(newest!), moving: true } : undefined;
+/** Returns the fields of the `set-home` that is due: it repeats a move that a restored hub has lost, or ends a move. */
+export function dueStep({ institutions, links }: ChainState, bank: number): { home: string; moving?: true } | undefined {
+  const row = institutions[bank]!;
+  const [lost] = lostMovesOf(links, bank, row);
+  if (lost) return { home: lost.home, moving: true };
+  return isMoving(row) ? { home: homeOf(row) } : undefined;
+}
+
+/** Returns whether the bank is moving, or a shard knows of a later move than the hub. */
+export function hasOpenMove(stateOf: StateOf, bank: number): boolean {
+  const row = stateOf(hubName).institutions[bank]!;
+  return isMoving(row) || shardNames.some((name) => (stateOf(name).institutions[bank]?.moves ?? 0) > (row.moves ?? 0));
 }

@@ -8,6 +8,7 @@ import { homeOf, isMoving } from "../../../protocol/ledger/state/links/homes.ts"
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
 import { readBooks } from "../checkers/links.ts";
 import type { Dice } from "../dice.ts";
+import type { Holding } from "../links/books.ts";
 import { listHappenings } from "../links/happenings.ts";
 import { connect, hostile, type Network } from "../links/network.ts";
 import { createTraders } from "../links/trade.ts";
@@ -159,9 +160,10 @@ async function comeToRest({ world, stateOf, holdings, listBusy }: Network): Prom
     if (moving !== undefined) return `the move of bank ${moving} does not end`;
     if (listBusy().length > 0) return `no packet gets from ${listBusy()}`;
     const { institutions } = stateOf(hubName);
-    const stray = holdings().find(
-      ({ chain, account, balance }) => balance !== 0 && homeOf(institutions[ownerOf(account)]!) !== chain,
-    );
+    const isAtHome = ({ chain, account }: Holding) => homeOf(institutions[ownerOf(account)]!) === chain;
+    const waiting = holdings().find((each) => isAtHome(each) && !each.pays);
+    if (waiting) return `${waiting.chain} does not pay again`;
+    const stray = holdings().find((each) => !isAtHome(each) && each.balance !== 0);
     if (stray) return `account ${stray.account} keeps ${stray.balance} in ${stray.chain}, outside its home`;
     return council.isIdle() ? "" : "governance does not decide";
   }

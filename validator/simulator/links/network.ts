@@ -1,11 +1,12 @@
 /** The linked chains of one world, with the relayers and governors who keep them going between the rounds. */
+import { isMoving } from "../../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
 import { findLink } from "../../../protocol/ledger/state/links/state.ts";
-import { banks, bicOf } from "../parties.ts";
+import { accountNamed, banks, bicOf, ownerOf } from "../parties.ts";
 import type { HostileWorld } from "../world.ts";
 import { bareEnd, type End, shippedEnd } from "./ends.ts";
 import { createRelayer, type Relayer } from "./relayer.ts";
-import { chainNames, dueStep, shardNames } from "./views.ts";
+import { chainNames, dueStep, listDisputed, shardNames } from "./views.ts";
 
 /** A shard that is nobody's home, so that it may neither take money out nor report a debt. */
 export const hostile = "hostile";
@@ -33,6 +34,7 @@ export function connect(world: HostileWorld, carried: Uint8Array[]) {
   const holdings = () => chainNames.flatMap((name) => end(name).holdings());
   let mood: "hostile" | "calm" | "stopped" = "hostile";
   let recorded = "";
+  let fundings = 0;
 
   /** Records what the chains have, if that has changed. */
   function observe(): void {
@@ -52,6 +54,20 @@ export function connect(world: HostileWorld, carried: Uint8Array[]) {
     }
   }
 
+  /** A move stays open while the hub disputes a debt in the old home, until the bank is funded. */
+  function fundDisputed(): void {
+    const hub = end(hubName);
+    for (const account of listDisputed(hub.state())) {
+      if (!isMoving(hub.state().institutions[ownerOf(account)]!)) continue;
+      const reference = `dispute ${world.generation} ${++fundings}`;
+      hub.demand(`fund ${account}`, { kind: "fund", ...accountNamed(account), amount: 5_000, reference });
+      const height = others.chains.get(hubName)?.ledger().executed.height;
+      if (height === undefined) continue;
+      const transfer = { id: reference, creditor: account, amount: 5_000 };
+      recorder.record({ kind: "elsewhere", height: tip.height, entry: { kind: "transfer", chain: hubName, height, transfer } });
+    }
+  }
+
   function tick(): void {
     if (mood === "stopped") return;
     for (const relayer of relayers) {
@@ -61,6 +77,7 @@ export function connect(world: HostileWorld, carried: Uint8Array[]) {
     if (isLinked()) {
       others.linkedAt = Math.min(others.linkedAt, tip.height);
       followMoves();
+      if (mood === "calm") fundDisputed();
     }
     swarm.world.schedule(relayMs, tick);
   }

@@ -3,13 +3,13 @@ import type { PaymentMessage } from "../../../protocol/codec/payment-message.ts"
 import type { ActionDocument } from "../../../protocol/ledger/state/governance/action.ts";
 import { homeOf, isMoving } from "../../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
-import { findLink } from "../../../protocol/ledger/state/links/state.ts";
+import { findLink, type Outbox } from "../../../protocol/ledger/state/links/state.ts";
 import { dateAt, dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { message } from "../../../protocol/ledger/testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../../../protocol/ledger/testing/linked-chains.ts";
 import { Books, describeHoldings, type Finding, type Holding, spendableOf, type Transfer } from "./books.ts";
 import { Checkpoints } from "./checkpoints.ts";
-import { chainNames, dueStep, hasOpenMove, holdingsOn, route, shardNames } from "./views.ts";
+import { chainNames, dueStep, hasOpenMove, holdingsOn, listDisputed, route, shardNames } from "./views.ts";
 
 /** By bank, each of which has one account with its own index. */
 export const firstHomes = ["p", "q", hubName, "p"];
@@ -30,6 +30,10 @@ export type Step =
   | { readonly kind: "relay" | "delay"; readonly shard: string; readonly toHub: boolean }
   /** Restores the chain to where it was before so many of the steps that changed it. */
   | { readonly kind: "restore"; readonly chain: string; readonly back: number }
+  /** The shard's own governors suspend or resume the bank. */
+  | { readonly kind: "stop" | "resume"; readonly shard: string; readonly bank: number }
+  /** `retire` first moves the shard's banks to the hub, and waits. `reopen` links it again. */
+  | { readonly kind: "retire" | "reopen"; readonly shard: string }
   /** `age` lets enough days pass for a bank to move again. At `rest`, governors end all moves, and all money arrives. */
   | { readonly kind: "relay all" | "late" | "age" | "rest" };
 
@@ -58,6 +62,11 @@ class Order {
   );
   private readonly checkpoints = new Map(chainNames.map((name) => [name, new Checkpoints()]));
   private readonly delayed: { readonly to: string; readonly packet: PaymentMessage }[] = [];
+  /** The newest outbox that was taken, by sender, receiver and day. */
+  private readonly carried = new Map<string, Outbox>();
+  /** The shards' own suspensions, each from one of its heights until another. */
+  private stops: { readonly shard: string; readonly bank: number; readonly height: number; until: number }[] = [];
+  private readonly wrong: Finding[] = [];
   private serial = 0;
   /** Transfers up to this id are older than the duplicate window, so only those that were undone are sent again. */
   private aged = 0;
@@ -75,7 +84,7 @@ class Order {
   take(step: Step): Finding[] {
     this.play(step);
     this.save();
-    return [...this.books.check(this.holdings()), ...(step.kind === "rest" ? this.checkRest() : [])];
+    return [...this.wrong, ...this.books.check(this.holdings()), ...(step.kind === "rest" ? this.checkRest() : [])];
   }
 
   private play(step: Step): void {
@@ -121,6 +130,13 @@ class Order {
         return this.relayAll();
       case "restore":
         return this.restore(step.chain, step.back);
+      case "stop":
+      case "resume":
+        return this.suspend(step.shard, step.bank, step.kind === "stop");
+      case "retire":
+        return this.retire(step.shard);
+      case "reopen":
+        return void (this.isRetired(step.shard) && this.link(hubName, step.shard));
       case "rest":
         return this.rest();
       case "age":
@@ -134,9 +150,35 @@ class Order {
     for (const [name, saved] of this.checkpoints) saved.save(this.linked.ledger(name));
   }
 
+  private isRetired = (name: string) => findLink(this.stateOf(hubName).links, name)?.retired !== undefined;
+  private listStops = () => this.stops.filter(({ until }) => until === Number.POSITIVE_INFINITY);
+
+  private suspend(shard: string, bank: number, isStop: boolean): void {
+    const kind = isStop ? "suspend-institution" : "resume-institution";
+    if (this.linked.govern(shard, { kind, bic: bicOf(bank) }) !== "") return;
+    const { height } = this.linked.ledger(shard).executed;
+    for (const stop of this.listStops()) if (stop.shard === shard && stop.bank === bank) stop.until = height;
+    if (isStop) this.stops.push({ shard, bank, height, until: Number.POSITIVE_INFINITY });
+  }
+
+  /** The hub cannot know of a restore of the shard until the link is renewed, so everything comes to rest first. */
+  private retire(name: string): void {
+    this.play({ kind: "age" });
+    this.rest();
+    for (const bank of firstHomes.keys()) if (homeOf(this.bankAtHub(bank)) === name) this.stepMove(bank, hubName);
+    this.rest();
+    this.play({ kind: "age" });
+    this.linked.govern(hubName, { kind: "retire-link", name });
+  }
+
   private restore(chain: string, back: number): void {
+    // Nobody restores a retired shard, whose hub would never hear of it.
+    if (this.isRetired(chain)) return;
     this.linked.chains.set(chain, this.checkpoints.get(chain)!.restore(back, `${chain}-${++this.serial}`));
-    this.books.enter({ kind: "restore", chain, height: this.linked.ledger(chain).executed.height });
+    const { height } = this.linked.ledger(chain).executed;
+    this.books.enter({ kind: "restore", chain, height });
+    this.stops = this.stops.filter((stop) => stop.shard !== chain || stop.height <= height);
+    for (const stop of this.stops) if (stop.shard === chain && stop.until > height) stop.until = Number.POSITIVE_INFINITY;
   }
 
   private pay(chain: string, transfer: Transfer): void {
@@ -149,7 +191,12 @@ class Order {
       [{ ...payment, valueDate: dateAt(linked.now) }],
       header,
     );
-    if (linked.execute(chain, [sent])[0] === "settled") this.settle(transfer, chain);
+    if (linked.execute(chain, [sent])[0] !== "settled") return;
+    this.settle(transfer, chain);
+    const report = (why: string) => this.wrong.push({ rule: "pays at home", detail: `${chain} pays although ${why}` });
+    const { links } = this.stateOf(chain);
+    if (chain !== hubName && links!.all[0]!.time < linked.now - 4 * dayMs) report("its directory is old");
+    if (this.listStops().some(({ shard, bank }) => shard === chain && bank === transfer.debtor)) report("it has stopped the bank");
   }
 
   private govern(transfer: Transfer): void {
@@ -179,17 +226,26 @@ class Order {
     return this.linked.govern(hubName, { kind: "set-home", bics: [bicOf(bank)], ...step }) === "";
   }
 
+  private link(end: string, other: string): void {
+    this.linked.govern(end, { kind: "set-link", name: end === hubName ? other : end, peer: this.linked.peer(other) });
+  }
+
   private relay(from: string, to: string): void {
     const name = from === hubName ? to : from;
+    if (this.isRetired(name)) return;
     for (const [end, other] of [
       [from, to],
       [to, from],
     ] as const) {
       const trusted = findLink(this.stateOf(end).links, name)!.peer;
       if (trusted.chainId !== this.stateOf(other).chainId || trusted.time + 10 * dayMs < this.linked.now)
-        this.linked.govern(end, { kind: "set-link", name, peer: this.linked.peer(other) });
+        this.link(end, other);
     }
-    this.linked.relay(from, to);
+    const outboxOf = () => findLink(this.stateOf(from).links, name)!.outbox;
+    const key = `${this.stateOf(from).chainId} ${this.stateOf(to).chainId} ${Math.floor(this.linked.now / dayMs)}`;
+    // Like a relayer, it carries no outbox twice. That saves most of the time.
+    if (this.carried.get(key) === outboxOf() && !this.stateOf(from).links!.unswept) return;
+    if (this.linked.relay(from, to) === "packet-taken") this.carried.set(key, outboxOf());
   }
 
   private relayAll(): void {
@@ -207,22 +263,34 @@ class Order {
 
   /** Does what the guide asks of governors after a restore, and relays until nothing changes. */
   private rest(): void {
+    for (const { shard, bank } of this.listStops()) this.suspend(shard, bank, false);
     for (let round = 0, before = ""; round < maxRounds && before !== this.describe(); round++) {
       before = round === 0 ? "" : this.describe();
       this.relayAll();
       for (const bank of this.listOpenMoves()) if (dueStep(this.stateOf(hubName), bank) && this.stepMove(bank, hubName)) before = "";
-      if (before === this.describe() && this.repeatLostOrders()) before = "";
+      if (before === this.describe() && this.helpHub()) before = "";
     }
     this.books.enter({ kind: "rest" });
   }
 
-  /** A hub that has lost funding or a debit cap withholds what was paid with it. Returns whether an order was granted. */
-  private repeatLostOrders(): boolean {
-    if (!this.stateOf(hubName).links!.all.some(({ withheld }) => withheld)) return false;
+  /**
+   * A restored hub withholds what was paid with funding or a debit cap that it has lost, and disputes a debt that it
+   * cannot explain. Returns whether an order was granted.
+   */
+  private helpHub(): boolean {
+    const { links } = this.stateOf(hubName);
+    if (!links!.all.some(({ withheld }) => withheld)) return false;
+    // The hub books what it has withheld with the next packet, even one that has nothing new.
+    this.carried.clear();
     const count = this.books.entries.length;
     for (const transfer of this.books.listUndone()) if (transfer.debtor === undefined) this.govern(transfer);
     for (const [bank, amount] of this.books.caps.entries())
       if (amount > this.linked.ledger(hubName).accounts.columns.debitCap[bank]!) this.play({ kind: "cap", bank, amount });
+    if (this.books.entries.length > count) return true;
+    for (const bank of listDisputed(this.stateOf(hubName))) {
+      const kind = isMoving(this.bankAtHub(bank)) ? "fund" : "cap";
+      this.play({ kind, bank, amount: this.books.caps[bank]! + 1_000 });
+    }
     return this.books.entries.length > count;
   }
 
@@ -231,7 +299,7 @@ class Order {
     const open = this.listOpenMoves().map((bank) => `the move of bank ${bank} does not end`);
     return [
       ...open.map((detail) => ({ rule: "money arrives", detail }) as const),
-      ...this.books.checkRest(this.holdings(), homes),
+      ...this.books.checkRest(this.holdings().filter(({ chain }) => !this.isRetired(chain)), homes),
     ];
   }
 

@@ -7,7 +7,8 @@ import { chainNames, shardNames } from "./views.ts";
 const bank = fc.constantFrom(0, 0, 0, 0, 1, 1, 1, 2, 3);
 const chain = fc.constantFrom(...chainNames);
 const amount = fc.constantFrom(0, 20, 50, 120);
-const direction = { shard: fc.constantFrom(...shardNames), toHub: fc.boolean() };
+const shard = fc.constantFrom(...shardNames);
+const direction = { shard, toHub: fc.boolean() };
 
 const weighted = <Kind extends Step["kind"], Fields>(
   weight: number,
@@ -34,6 +35,10 @@ const steps = [
   weighted(1, "late", {}),
   weighted(1, "age", {}),
   weighted(1, "rest", {}),
+  weighted(1, "stop", { shard, bank }),
+  weighted(1, "resume", { shard, bank }),
+  weighted(1, "retire", { shard }),
+  weighted(1, "reopen", { shard }),
 ];
 
 const anyStep = fc.oneof(...steps.map(({ weight, arbitrary }) => ({ weight, arbitrary })));

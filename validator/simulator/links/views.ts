@@ -64,3 +64,7 @@ export function hasOpenMove(stateOf: StateOf, bank: number): boolean {
   const row = stateOf(hubName).institutions[bank]!;
   return isMoving(row) || shardNames.some((name) => (stateOf(name).institutions[bank]?.moves ?? 0) > (row.moves ?? 0));
 }
+
+/** Returns the accounts for which a shard reports a debt that the hub has not booked. */
+export const listDisputed = ({ links }: ChainState): number[] =>
+  links?.all.flatMap(({ name, disputed = {} }) => (shardNames.includes(name) ? Object.keys(disputed).map(Number) : [])) ?? [];

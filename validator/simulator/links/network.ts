@@ -64,7 +64,11 @@ export function connect(world: HostileWorld, carried: Uint8Array[]) {
       const height = others.chains.get(hubName)?.ledger().executed.height;
       if (height === undefined) continue;
       const transfer = { id: reference, creditor: account, amount: 5_000 };
-      recorder.record({ kind: "elsewhere", height: tip.height, entry: { kind: "transfer", chain: hubName, height, transfer } });
+      recorder.record({
+        kind: "elsewhere",
+        height: tip.height,
+        entry: { kind: "transfer", chain: hubName, height, transfer },
+      });
     }
   }
 

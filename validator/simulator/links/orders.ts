@@ -178,7 +178,8 @@ class Order {
     const { height } = this.linked.ledger(chain).executed;
     this.books.enter({ kind: "restore", chain, height });
     this.stops = this.stops.filter((stop) => stop.shard !== chain || stop.height <= height);
-    for (const stop of this.stops) if (stop.shard === chain && stop.until > height) stop.until = Number.POSITIVE_INFINITY;
+    for (const stop of this.stops)
+      if (stop.shard === chain && stop.until > height) stop.until = Number.POSITIVE_INFINITY;
   }
 
   private pay(chain: string, transfer: Transfer): void {
@@ -196,7 +197,8 @@ class Order {
     const report = (why: string) => this.wrong.push({ rule: "pays at home", detail: `${chain} pays although ${why}` });
     const { links } = this.stateOf(chain);
     if (chain !== hubName && links!.all[0]!.time < linked.now - 4 * dayMs) report("its directory is old");
-    if (this.listStops().some(({ shard, bank }) => shard === chain && bank === transfer.debtor)) report("it has stopped the bank");
+    if (this.listStops().some(({ shard, bank }) => shard === chain && bank === transfer.debtor))
+      report("it has stopped the bank");
   }
 
   private govern(transfer: Transfer): void {
@@ -256,7 +258,9 @@ class Order {
   }
 
   private holdings(): Holding[] {
-    return chainNames.flatMap((name) => holdingsOn(this.stateOf(name), this.linked.ledger(name).accounts, this.linked.chain(name).now()));
+    return chainNames.flatMap((name) =>
+      holdingsOn(this.stateOf(name), this.linked.ledger(name).accounts, this.linked.chain(name).now()),
+    );
   }
 
   private listOpenMoves = () => [...firstHomes.keys()].filter((bank) => hasOpenMove(this.stateOf, bank));
@@ -267,7 +271,8 @@ class Order {
     for (let round = 0, before = ""; round < maxRounds && before !== this.describe(); round++) {
       before = round === 0 ? "" : this.describe();
       this.relayAll();
-      for (const bank of this.listOpenMoves()) if (dueStep(this.stateOf(hubName), bank) && this.stepMove(bank, hubName)) before = "";
+      for (const bank of this.listOpenMoves())
+        if (dueStep(this.stateOf(hubName), bank) && this.stepMove(bank, hubName)) before = "";
       if (before === this.describe() && this.helpHub()) before = "";
     }
     this.books.enter({ kind: "rest" });
@@ -285,7 +290,8 @@ class Order {
     const count = this.books.entries.length;
     for (const transfer of this.books.listUndone()) if (transfer.debtor === undefined) this.govern(transfer);
     for (const [bank, amount] of this.books.caps.entries())
-      if (amount > this.linked.ledger(hubName).accounts.columns.debitCap[bank]!) this.play({ kind: "cap", bank, amount });
+      if (amount > this.linked.ledger(hubName).accounts.columns.debitCap[bank]!)
+        this.play({ kind: "cap", bank, amount });
     if (this.books.entries.length > count) return true;
     for (const bank of listDisputed(this.stateOf(hubName))) {
       const kind = isMoving(this.bankAtHub(bank)) ? "fund" : "cap";
@@ -299,7 +305,10 @@ class Order {
     const open = this.listOpenMoves().map((bank) => `the move of bank ${bank} does not end`);
     return [
       ...open.map((detail) => ({ rule: "money arrives", detail }) as const),
-      ...this.books.checkRest(this.holdings().filter(({ chain }) => !this.isRetired(chain)), homes),
+      ...this.books.checkRest(
+        this.holdings().filter(({ chain }) => !this.isRetired(chain)),
+        homes,
+      ),
     ];
   }
 

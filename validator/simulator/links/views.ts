@@ -1,4 +1,6 @@
 /** What gateways, governors and the checker read from the states of linked chains. */
+
+import { lostMovesOf } from "../../../protocol/ledger/links/recovery.ts";
 import type { Accounts } from "../../../protocol/ledger/state/accounts/accounts.ts";
 import type { ChainState } from "../../../protocol/ledger/state/chain-state.ts";
 import {
@@ -11,7 +13,6 @@ import {
 } from "../../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
 import { waitsForHub } from "../../../protocol/ledger/state/links/timing.ts";
-import { lostMovesOf } from "../../../protocol/ledger/links/recovery.ts";
 import type { Holding } from "./books.ts";
 
 /** The honest shards. */
@@ -52,7 +53,10 @@ export function route(stateOf: StateOf, bank: number, settledOn: readonly string
 }
 
 /** Returns the fields of the `set-home` that is due: it repeats a move that a restored hub has lost, or ends a move. */
-export function dueStep({ institutions, links }: ChainState, bank: number): { home: string; moving?: true } | undefined {
+export function dueStep(
+  { institutions, links }: ChainState,
+  bank: number,
+): { home: string; moving?: true } | undefined {
   const row = institutions[bank]!;
   const [lost] = lostMovesOf(links, bank, row);
   if (lost) return { home: lost.home, moving: true };
@@ -67,4 +71,6 @@ export function hasOpenMove(stateOf: StateOf, bank: number): boolean {
 
 /** Returns the accounts for which a shard reports a debt that the hub has not booked. */
 export const listDisputed = ({ links }: ChainState): number[] =>
-  links?.all.flatMap(({ name, disputed = {} }) => (shardNames.includes(name) ? Object.keys(disputed).map(Number) : [])) ?? [];
+  links?.all.flatMap(({ name, disputed = {} }) =>
+    shardNames.includes(name) ? Object.keys(disputed).map(Number) : [],
+  ) ?? [];

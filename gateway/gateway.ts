@@ -49,6 +49,7 @@ import type { SubmissionOptions } from "./submission/attempt.ts";
 import { type ClientInstitution, senderOf } from "./submission/attempt.ts";
 import { Courier } from "./submission/courier.ts";
 import { Decider } from "./submission/decisions.ts";
+import { FundsWatch } from "./submission/funds-watch.ts";
 import { createBundles } from "./submission/payment-bundler.ts";
 import { createPipeline } from "./submission/pipeline.ts";
 import { createTracing } from "./tracing/tracing.ts";
@@ -336,6 +337,7 @@ function createSubmission(parts: SubmissionParts, delegate: Keys | undefined, de
     messageLifetimeMs,
     courier,
     bundles,
+    funds: new FundsWatch(parts),
     decide,
     scanDeeply: createDeepScanner(),
   };

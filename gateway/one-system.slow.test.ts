@@ -61,7 +61,7 @@ test("a balance is the same wherever its money is, and unknown while a chain doe
   const { institutions } = await read("/institutions");
   expect(institutions.map(({ home }: { home: string }) => home)).toEqual(["p1", "hub", "hub", "p2"]);
   it.swarm.chain("p1").scriptAll({ getAccounts: fail });
-  expect((await it.get("/accounts", payee)).status).toBe(503);
+  expect(await euros()).not.toHaveProperty("balance");
 });
 
 test("a received payment has a status while another shard is down, and an unknown one has none", async () => {

@@ -15,7 +15,8 @@ const shownAccount = z.object({
     closesAt: "When that day closes.",
     customerCutOff: "When that day stops taking customer payments, if it has a cut-off.",
     nextBusinessDate: "The business day that opens at that close.",
-    balance: "Balance, a decimal number as all amounts here; below zero while the bank is in debt.",
+    balance:
+      "Balance, a decimal number as all amounts here; below zero while the bank is in debt. Absent while there are `silentChains`.",
     ...mapAmounts((_, description) => description),
     held: "Part of the balance that is reserved for instant payments that await a decision.",
     queued: "Sum of the payments that wait for funds.",
@@ -39,7 +40,11 @@ const share = fieldsOf(shareUse, {
   share: "What no other bank can take from it.",
 });
 export const balanceResultSchema = z.object({
-  ...fieldsOf(accountList, { height: "Height of the block after which these were the balances.", time: "Its time." }),
+  ...fieldsOf(accountList, {
+    height: "Height of the block after which these were the balances.",
+    time: "Its time.",
+    silentChains: true,
+  }),
   accounts: z.array(shownAccount).describe("The bank's accounts."),
   shares: z.array(z.object(share)).describe("The bank's shares of the ledger."),
 });

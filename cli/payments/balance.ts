@@ -43,8 +43,9 @@ async function fetchAndPrintBalances(
   return exitCodes.ok;
 }
 
-function formatBalances({ height, time, accounts }: BalanceResult): readonly string[] {
-  const amount = (text: string | null) => (text === null ? "–" : groupThousands(text));
+function formatBalances({ height, time, accounts, silentChains }: BalanceResult): readonly string[] {
+  const amount = (text: string | null | undefined) =>
+    text === undefined ? "unknown" : text === null ? "–" : groupThousands(text);
   const columns = ["balance", "held", "queued", "available", "paid today", "daily limit", "payment limit"];
   return [
     ...table(
@@ -69,6 +70,7 @@ function formatBalances({ height, time, accounts }: BalanceResult): readonly str
       ),
     ),
     ...accounts.flatMap(describeLiquidity),
+    ...(silentChains ? [`The balance is unknown, since there is no answer from ${silentChains.join(", ")}.`] : []),
     `as of block ${height}, ${time}`,
   ];
 }
@@ -89,7 +91,7 @@ function describeLiquidity(account: BalanceResult["accounts"][number]): readonly
     reserved,
     "available for": reserved.length > 0 ? named(availableFor) : [],
     "notices at": named({ floor, ceiling }),
-    "due today": [outgoing, incoming].every(isZero)
+    "due today": [outgoing, incoming ?? "0"].every(isZero)
       ? []
       : named({ queued, scheduled, "under review": underReview, incoming }),
   };

@@ -164,6 +164,7 @@ export function* answerDocument(
     reserve: exchange.reserveCapacity,
     slot,
     onSubmitted,
+    onWaiting: () => exchange.releaseSlot(),
   });
   const isRejected = first.kind === "reported" ? first.report.status === "RJCT" : first.kind === "declined";
   quotas.bulk.charge(institution.bic, extraBytes + (isRejected && size > SMALL_BYTES ? size : 0));

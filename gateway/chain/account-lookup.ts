@@ -7,8 +7,11 @@ import { readUntilKnown } from "./read-until-known.ts";
 const QUERY_TIMEOUT_MS = 2_000;
 
 /** Returns the accounts as of the newest block on which enough validators agree; undefined when too few do. */
-export const readAccounts = (scope: LookupScope) =>
-  readUntilAgreed(scope, ({ getAccounts }, options) => getAccounts({ institution: scope.institution }, options));
+export const readAccounts = (scope: LookupScope, minHeight = 0) =>
+  readUntilAgreed(scope, async ({ getAccounts }, options) => {
+    const reply = await getAccounts({ institution: scope.institution }, options);
+    return reply.height >= minHeight ? reply : undefined;
+  });
 
 /** Repeats a query until F + 1 voting power has returned the same reply, in any of the rounds; undefined after three seconds. */
 export function readUntilAgreed<Reply>(

@@ -133,6 +133,9 @@ export type SubmitResult =
       readonly isBankLimited?: boolean;
     };
 
+/** Funds are short for a message with the flag `ifCovered`, or for every entry of a bundle. That is no verdict. */
+export const NOT_COVERED = { kind: "refused", code: "AM04", reason: "funds do not cover it now" } as const;
+
 export interface SubmitOptions {
   /** The spans under which the validator continues. */
   readonly traces?: readonly SpanContext[] | undefined;
@@ -181,9 +184,11 @@ export async function submitWithFailover(
   let explained: string | undefined;
   const limitingSeats: string[] = [];
   const refusals: Refusal[] = [];
+  const uncovered: string[] = [];
+  const lacksCover = () => uncovered.length > 0 && isBelieved(configuredTrust(validators), uncovered);
   let executed: SubmitResult | undefined;
   const attempt = async (validator: Validator) => {
-    if (isSwarmBusy([...busy.keys()], validators) || options.signal?.aborted) return undefined;
+    if (isSwarmBusy([...busy.keys()], validators) || lacksCover() || options.signal?.aborted) return undefined;
     const { seat, client } = validator;
     try {
       const answer = await client.submit(
@@ -199,6 +204,7 @@ export async function submitWithFailover(
       }
       const isRefused = answer.outcome === SubmitResponse_Outcome.REFUSED;
       const refusal = { kind: "refused", code: answer.reasonCode, reason: answer.reason } as const;
+      if (isRefused && refusal.code === NOT_COVERED.code) uncovered.push(seat);
       if (isRefused && refusal.code === "DU01" && !isBundle(message)) executed ??= refusal;
       // "Too late" is never final: this validator's clock may be ahead, and a late message may have settled in time.
       if (isRefused && refusal.code !== "TM01") refusals.push({ ...refusal, seat });
@@ -232,6 +238,7 @@ export async function submitWithFailover(
     return fresh;
   }
   if (executed !== undefined) return executed;
+  if (lacksCover()) return NOT_COVERED;
   if (refusals.length > 0 && refusals.length === validators.length) return agreedRefusal(refusals, validators);
   // Validators say this of a settled message whose block is gone, which the caller can verify like any used id.
   const duplicate = refusals.find(({ code }) => code === "DU03");

@@ -20,7 +20,7 @@ import type { Reported } from "./answers.ts";
 export interface HistoryChain extends Followed {
   readonly chains: Pick<
     Chains<HistoryChain>,
-    "all" | "names" | "named" | "homeOf" | "allHomesOf" | "formerHomesOf" | "recentHomeOf" | "mayHavePaid"
+    "all" | "directory" | "names" | "named" | "homeOf" | "allHomesOf" | "formerHomesOf" | "recentHomeOf" | "mayHavePaid"
   >;
   readonly scopeOf: (institution: number) => LookupScope;
   readonly recent: RecentBlocks;

@@ -3,10 +3,9 @@
 import { availableFor, type Purpose } from "../../protocol/ledger/payments/reservations.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { mapAmounts, mapLimits } from "../../protocol/ledger/state/accounts/settings.ts";
-import { unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import type { AccountState } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { GatewayContext } from "../api/handler-context.ts";
-import { readAccounts } from "../chain/account-lookup.ts";
+import { readBankMoney } from "../chain/bank-money.ts";
 import { isUnavailable } from "../chain/chains.ts";
 import { shardOf } from "../chain/participant-directory.ts";
 import { formatDate } from "../iso20022/field-validation.ts";
@@ -16,22 +15,14 @@ import { type HttpResponse, jsonResponse, retryLater } from "../runtime/http-res
 export async function getAccountsResponse({ chains }: GatewayContext, institution: number): Promise<HttpResponse> {
   const home = chains.homeOf(institution);
   if (isUnavailable(home)) return retryLater(503, 1000, home.reason);
-  // It has to be the directory that names these chains, because it carries the parts of retired ones.
-  const [all, directory] = [chains.all(), chains.directory()];
-  if (isUnavailable(all)) return retryLater(503, 1000, all.reason);
   const shard = shardOf(home.scopeOf(institution).directory);
-  const asked = [...new Set([home, ...all])];
-  const replies = await Promise.all(asked.map((chain) => readAccounts(chain.scopeOf(institution))));
-  if (replies.includes(undefined)) return retryLater(503, 1000, "too few validators agree on these accounts");
-  const states = replies[0]!;
-  const everywhere = replies.flatMap((reply) => reply!.accounts);
-  const accounts = states.accounts.map((account) => {
+  const found = await readBankMoney(home, institution);
+  if (found === undefined) return retryLater(503, 1000, "too few validators agree on these accounts");
+  const { atHome: states, silentChains } = found;
+  const accounts = found.accounts.map(({ account, inTransit, dueIncoming }) => {
     const { currency, balance, debitCap, paidToday, held } = account;
     const digits = currencyOf(currency)?.digits ?? 0;
     const money = (amount: bigint) => formatMinorUnits(amount, digits);
-    const parts = everywhere.filter((one) => one.currency === currency && one.name === account.name);
-    const { carried = 0n } = directory?.accounts.get(account.index) ?? {};
-    const total = unwrapTotal(parts.reduce((sum, one) => sum + one.balance - one.swept, carried));
     return {
       currency,
       name: account.name || undefined,
@@ -40,8 +31,7 @@ export async function getAccountsResponse({ chains }: GatewayContext, institutio
       closesAt: new Date(Number(account.closesAt)).toISOString(),
       customerCutOff: account.customerCutOff ? new Date(Number(account.customerCutOff)).toISOString() : undefined,
       nextBusinessDate: formatDate(account.nextBusinessDate),
-      balance: money(total),
-      inTransit: shard && money(total - balance),
+      ...(inTransit !== undefined && { balance: money(balance + inTransit), inTransit: shard && money(inTransit) }),
       ...mapAmounts((name) => money(account[name])),
       held: money(held),
       available: money(balance + debitCap - held),
@@ -52,7 +42,7 @@ export async function getAccountsResponse({ chains }: GatewayContext, institutio
       ...describeReservations(account, money),
       floor: account.floor === undefined ? undefined : money(account.floor),
       ceiling: account.ceiling === undefined ? undefined : money(account.ceiling),
-      dueToday: describeDue(account, parts, money),
+      dueToday: describeDue(account, dueIncoming, money),
     };
   });
   const shares = states.shares.map(({ resource, used, share }) => ({
@@ -61,7 +51,7 @@ export async function getAccountsResponse({ chains }: GatewayContext, institutio
     share: Number(share),
   }));
   const body = { height: Number(states.height), time: new Date(Number(states.time)).toISOString(), accounts, shares };
-  return jsonResponse({ shard, ...body });
+  return jsonResponse({ shard, ...body, ...(silentChains.length > 0 && { silentChains }) });
 }
 
 type Money = (minorUnits: bigint) => string;
@@ -80,10 +70,9 @@ function describeReservations(account: AccountState, money: Money) {
   };
 }
 
-/** `parts`: the account on every chain. A payment to it is held at its sender's home. */
 function describeDue(
   { queued, dueScheduled, dueUnderReview }: AccountState,
-  parts: readonly AccountState[],
+  incoming: bigint | undefined,
   money: Money,
 ) {
   return {
@@ -91,6 +80,6 @@ function describeDue(
     scheduled: money(dueScheduled),
     underReview: money(dueUnderReview),
     outgoing: money(queued + dueScheduled + dueUnderReview),
-    incoming: money(parts.reduce((sum, { dueIncoming }) => sum + dueIncoming, 0n)),
+    incoming: incoming === undefined ? undefined : money(incoming),
   };
 }

@@ -8,7 +8,7 @@ import type { PendingPayment, WaitState } from "../../protocol/proto/validator/v
 import { checkPageToken } from "../api/cursor-height.ts";
 import type { Exchange } from "../api/exchange.ts";
 import { TOO_MANY_UNREAD } from "../api/status-handlers.ts";
-import { isUnavailable } from "../chain/chains.ts";
+import { isUnavailable, MOVING } from "../chain/chains.ts";
 import { requestIn } from "../chain/funding-requests.ts";
 import { type LookupScope, payloadSources } from "../chain/message-lookup.ts";
 import { asksReceiver, HELD } from "../chain/message-outcome.ts";
@@ -34,7 +34,10 @@ interface PendingQuery {
   readonly limit: number;
 }
 
-/** Lists chain after chain. In a shard, `next` is its name, `_`, and its own token. */
+/**
+ * Lists chain after chain, and names those that do not answer. Only the bank's home must, since all that the bank has
+ * sent waits there. In a shard, `next` is its name, `_`, and its own token.
+ */
 export async function getPendingResponse(
   exchange: Exchange,
   { queue, after, limit }: PendingQuery,
@@ -42,20 +45,32 @@ export async function getPendingResponse(
   if (!exchange.reserveCapacity(limit)) return TOO_MANY_UNREAD;
   const { gateway, caller } = exchange;
   const { index: institution } = caller;
-  const chains = gateway.chains.all();
-  if (isUnavailable(chains)) return retryLater(503, 1000, chains.reason);
+  const { chains } = gateway;
+  const home = chains.homeOf(institution);
+  // A bank that moves has no home, and its payments may wait on any chain.
+  if (isUnavailable(home) && home !== MOVING) return retryLater(503, 1000, home.reason);
+  const names = chains.names();
   const [, name = hubName, token = ""] = /^(?:(.+)_)?(.*)$/s.exec(after)!;
-  const first = chains.findIndex((chain) => chain.name === name);
+  const first = names.indexOf(name);
   if (first < 0) return NO_TOKEN;
-  const refusal = await checkPageToken({ gateway: chains[first]!, caller }, token);
+  const start = chains.named(name);
+  const refusal = isUnavailable(start) ? undefined : await checkPageToken({ gateway: start, caller }, token);
   if (refusal) return refusalResponse(refusal);
-  if (queue && gateway.scopeOf(institution).directory.account(institution, queue, undefined) === undefined)
+  if (queue && chains.directory()?.account(institution, queue, undefined) === undefined)
     return problem(404, `you have no account in ${queue}`);
   const payments: ReturnType<typeof describePending>[] = [];
   let total = 0;
   let next: string | undefined;
   let note: string | undefined;
-  for (const [at, chain] of chains.entries()) {
+  const silentChains: string[] = [];
+  for (const [at, chainName] of names.entries()) {
+    // A queue is at its bank's home.
+    if (queue !== undefined && !isUnavailable(home) && chainName !== home.name) continue;
+    const chain = chains.named(chainName);
+    if (isUnavailable(chain)) {
+      silentChains.push(chainName);
+      continue;
+    }
     const scope = chain.scopeOf(institution);
     const queueOf = queue === undefined ? undefined : scope.directory.account(institution, queue, undefined);
     // A shard learns of a new account a moment after its hub.
@@ -68,7 +83,11 @@ export async function getPendingResponse(
       ...(queueOf !== undefined && { queueOf }),
       withWaitStates: true,
     });
-    if (page === undefined) return NO_QUORUM;
+    if (page === undefined) {
+      if (chain === home) return NO_QUORUM;
+      silentChains.push(chainName);
+      continue;
+    }
     if (page === "invalid") return NO_TOKEN;
     total += page.total;
     const prefix = chain.name === hubName ? "" : `${chain.name}_`;
@@ -86,7 +105,7 @@ export async function getPendingResponse(
     );
     next = page.next && prefix + page.next;
   }
-  return jsonResponse({ payments, total, note, next });
+  return jsonResponse({ payments, total, note, next, ...(silentChains.length > 0 && { silentChains }) });
 }
 
 /** Bounds the memory of one page, whose payments may each be in another large file. */

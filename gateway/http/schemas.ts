@@ -234,8 +234,10 @@ export const account = z
     closesAt: z.iso.datetime().describe("When that day closes"),
     customerCutOff: z.iso.datetime().optional().describe("From then on a pacs.008 is late. Absent without a cut-off"),
     nextBusinessDate: date.describe("The business day that opens at that close"),
-    balance: amount,
-    inTransit: amount.optional().describe("With shards: the part of `balance` that is not at the bank's home"),
+    balance: amount.optional().describe("Absent only while there are `silentChains`"),
+    inTransit: amount
+      .optional()
+      .describe("With shards: the part of `balance` that is not at the bank's home. Absent when `balance` is"),
     ...mapAmounts((_, description) => amount.describe(description)),
     held: amount,
     available: amount,
@@ -255,7 +257,11 @@ export const account = z
         scheduled: amount.describe("Payments that wait for a time before the day's close"),
         underReview: amount.describe("Payments that wait for a person, unless they are dated later"),
         outgoing: amount.describe("The sum of these three"),
-        incoming: amount.describe("Instant payments that wait for your decision. Other banks' queues are not shown"),
+        incoming: amount
+          .optional()
+          .describe(
+            "Instant payments that wait for your decision. Other banks' queues are not shown. Absent when `balance` is",
+          ),
       })
       .meta({ id: "DueToday" }),
   })
@@ -525,8 +531,13 @@ export const getNettedProof = {
   },
 };
 
+const silentChains = z
+  .array(z.string())
+  .optional()
+  .describe("Shards, or `hub`, that do not answer this gateway. What only they know is left out");
+
 export const accountList = z
-  .object({ shard, height: z.int(), time, accounts: z.array(account), shares: z.array(shareUse) })
+  .object({ shard, height: z.int(), time, accounts: z.array(account), shares: z.array(shareUse), silentChains })
   .meta({ id: "AccountList" });
 
 export const listAccounts = {
@@ -566,7 +577,8 @@ export const listPending = {
             .optional()
             .describe("On the first page: the first 100 of `GET /recalls`, unless they cannot be read"),
           recallsNote: text("Present if `recalls` is absent, or may be incomplete").optional(),
-          total: z.int().describe("Of all pages"),
+          total: z.int().describe("Of all pages, without what waits on `silentChains`"),
+          silentChains,
           note: text("Says so if references are missing because their private data cannot be read now").optional(),
           next: text("Absent on the last page").optional(),
         })

@@ -31,6 +31,7 @@ import type { DeepScanner } from "../search/scan-types.ts";
 import type { FileSpan } from "../tracing/files.ts";
 import type { Tracing } from "../tracing/tracing.ts";
 import type { Courier } from "./courier.ts";
+import type { FundsWait, FundsWatch } from "./funds-watch.ts";
 import type { Bundles } from "./payment-bundler.ts";
 import type { CheckedFile } from "./refuse-payments.ts";
 import type { FileResult } from "./submission-results.ts";
@@ -61,6 +62,8 @@ export interface ReceivedFile {
   readonly reserve: ReserveCapacity;
   /** Present if the file may leave its slot while it waits for a bundle, or for its first copy. */
   readonly slot?: Slot | undefined;
+  /** Is called when the file begins to wait for money in transit, perhaps more than once. */
+  readonly onWaiting?: (() => void) | undefined;
   /** Is called when the file begins to wait for a block, perhaps more than once. */
   readonly onSubmitted?: (() => void) | undefined;
 }
@@ -89,6 +92,7 @@ export interface SubmissionOptions extends HistoryChain {
   readonly tracing?: Tracing | undefined;
   readonly courier: Courier;
   readonly bundles: Bundles;
+  readonly funds: FundsWatch;
   readonly netting: NettingAccess;
   /** Submits an institution's large messages one at a time, so that others can pay while validators check one. */
   readonly withLargeMessageLock: KeyedMutex;
@@ -143,6 +147,8 @@ export interface SubmissionAttempt extends Sender, DocumentIdentity, Tries {
   screened: readonly (ScreeningResult | undefined)[] | undefined;
   /** Set once validators have turned its message away, for which the next round refuses the file. */
   turnedAway: Finding | undefined;
+  /** Set once it has waited for money in transit. */
+  fundsWait: FundsWait | undefined;
 }
 
 /** A file with a verdict on each payment, or with the faults for which it is refused as a whole. */

@@ -6,8 +6,9 @@ import { dayOf } from "../../protocol/ledger/payments/open-days.ts";
 import { currencyByNumber, currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { mapAmounts, mapFlags, mapLimits } from "../../protocol/ledger/state/accounts/settings.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
-import { readAccounts } from "../chain/account-lookup.ts";
+import { readBankMoney } from "../chain/bank-money.ts";
 import { unavailable } from "../chain/chains.ts";
+import { isAway } from "../chain/participant-directory.ts";
 import type { UnsignedMessage } from "../chain/signed-message-builder.ts";
 import { encodeUnsigned } from "../chain/signed-message-builder.ts";
 import { UNDECIDED } from "../history/answers.ts";
@@ -54,9 +55,17 @@ async function predictReceipts(
   verdicts: readonly Verdict[],
 ): Promise<readonly Uint8Array[] | undefined> {
   const { options, directory } = attempt;
-  const states = await readAccounts(options.scopeOf(attempt.institution));
-  if (states === undefined) return undefined;
-  const own = new Map(states.accounts.map((account) => [account.index, account]));
+  const money = await readBankMoney(options, attempt.institution);
+  if (money === undefined) return undefined;
+  const states = money.atHome;
+  // The file would wait for money in transit. A request for funding is judged at the hub, where none of it arrives.
+  const isAtHome = !isAway(directory, attempt.institution);
+  const own = new Map(
+    money.accounts.map(({ account, inTransit = 0n }) => {
+      const coming = isAtHome && inTransit > 0n ? inTransit : 0n;
+      return [account.index, { ...account, balance: account.balance + coming }];
+    }),
+  );
   const accounts = Array.from({ length: Math.max(-1, ...directory.accounts.keys()) + 1 }, (_, index) => {
     const listed = directory.accounts.get(index);
     const { institution: owner = 0, currency = "" } = listed ?? {};

@@ -2,10 +2,12 @@
 
 import type { Work } from "../../lib/async/slices.ts";
 import { andThen, finished } from "../../lib/async/slices.ts";
-import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { toHex, viewOf } from "../../protocol/codec/binary-reader-writer.ts";
+import { writeIfCovered } from "../../protocol/codec/record-types.ts";
 import { unavailable } from "../chain/chains.ts";
-import { shardOf } from "../chain/participant-directory.ts";
+import { isAway, shardOf } from "../chain/participant-directory.ts";
 import type { UnsignedMessage } from "../chain/signed-message-builder.ts";
+import { NOT_COVERED } from "../chain/validator-client.ts";
 import type { ExecutedFile } from "../history/files.ts";
 import { isReasonCode } from "../iso20022/reason-codes.ts";
 import type { TransactionStatus } from "../iso20022/writers/pacs002-status.ts";
@@ -17,6 +19,7 @@ import type { Task } from "../runtime/tasks.ts";
 import { wait } from "../runtime/tasks.ts";
 import type { JudgedFile, SubmissionAttempt } from "./attempt.ts";
 import { AGAIN, signingKeysOf, validatorsFor } from "./attempt.ts";
+import { awaitFunds } from "./await-funds.ts";
 import type { AwaitedId } from "./courier.ts";
 import type { Posted } from "./dispatch.ts";
 import { dispatchAlone, dispatchInBundle, isBundled } from "./dispatch.ts";
@@ -54,6 +57,14 @@ export function* executeFile(
   if (before && before.first.content.file?.fingerprint !== messages[0]!.fingerprint)
     return declineUsedId(options.now(), messageId);
 
+  if (directory.isLinked && file.kind === "checked" && file.payments.length > 0 && !isAway(directory, institution)) {
+    const open = before ? messages.filter((_, at) => !before.parts[at]) : messages;
+    // The ledger passes an uncovered message over, so only a later round has to ask for the bank's money.
+    const terms = attempt.round === 0 ? "if-covered" : yield* wait(awaitFunds(attempt, open));
+    if (typeof terms !== "string") return terms;
+    if (terms === "if-covered") for (const { records } of open) writeIfCovered(viewOf(records), 0);
+  }
+
   const first = before
     ? ({ kind: "executed", message: before.first } as const)
     : yield* executeFirst(attempt, file, messages);
@@ -85,6 +96,7 @@ function* executeFirst(attempt: SubmissionAttempt, file: JudgedFile, [message]: 
   const posted = yield* isSingle && isBundled(attempt, payments[0])
     ? dispatchInBundle(attempt, message!)
     : wait(dispatchAlone(attempt, message!));
+  if (posted === NOT_COVERED) return AGAIN;
   if (posted.kind === "refused") {
     if (payments.length === 0) return unavailable(`the validators refuse this gateway's messages: ${posted.reason}`);
     // A validator's refusal is not final. The next round has a block record it as a rejection.
@@ -138,12 +150,13 @@ async function executeRest(
     if (awaited.executed) noteProgress();
     parts[at] = await runCooperatively(ownOutcome(awaited));
   }
-  let failure: FileResult | undefined;
+  let failure: FileResult | typeof AGAIN | undefined;
   async function work(): Promise<void> {
     // Submitting the rest after a failure would only add to the overload.
     for (let next = missing.next(); !next.done && !failure; next = missing.next()) {
       const posted = await dispatchAlone(attempt, messages[next.value]!, next.value);
       if (posted.kind === "posted") endings.push(follow(next.value, posted));
+      else if (posted === NOT_COVERED) failure ??= AGAIN;
       else
         failure =
           posted.kind === "refused"

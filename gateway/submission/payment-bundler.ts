@@ -22,7 +22,7 @@ import type { InstitutionKey, Keys } from "../chain/institution-keys.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import type { EntryMessage } from "../chain/signed-message-builder.ts";
 import { maxPrivateBytes } from "../chain/signed-message-builder.ts";
-import type { Busy } from "../chain/validator-client.ts";
+import { type Busy, NOT_COVERED } from "../chain/validator-client.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
 import type { Batcher } from "../runtime/batcher.ts";
 import { createBatcher } from "../runtime/batcher.ts";
@@ -42,7 +42,7 @@ interface PendingEntry extends Pick<Parcel, "validators" | "traces" | "first" | 
 }
 
 /** `unbundled`: the bundle has failed in a way that the banks' own keys need not. */
-export type BundleResult = Dispatched | Busy | Unavailable | "unbundled";
+export type BundleResult = Dispatched | Busy | Unavailable | typeof NOT_COVERED | "unbundled";
 
 export interface Bundles {
   /** True if this gateway holds the institution's delegate key, and that may sign the payment. None: a refusal. */
@@ -150,6 +150,7 @@ async function signAndSubmit(
     timeoutMs,
   });
   spans?.end(result.kind === "dispatched" ? "accepted" : result.kind);
+  if (result === NOT_COVERED) return NOT_COVERED;
   // Small volumes turn a whole bundle away for one of its banks.
   if (result.kind === "refused" || (result.kind === "unavailable" && result.isBankLimited)) return "unbundled";
   if (result.kind !== "dispatched") return result;

@@ -182,7 +182,7 @@ export function createPipeline(options: SubmissionOptions): Pipeline {
         options, client, directory, institution, history,
         messageId, transfer, lastDate, file, nettingRoute, span, onSubmitted: file.onSubmitted, slot: file.slot,
         turn: turns++, round: 0, endsAt: 0, isBegun: false, judgedAt: 0, name: "",
-        signsItself: false, screened: undefined, turnedAway: undefined,
+        signsItself: false, screened: undefined, turnedAway: undefined, fundsWait: undefined,
       };
       if (file.isDryRun) return answer(attempt);
       const task = answerOnce(attempt, startedAt);

@@ -39,6 +39,8 @@ export interface RecordTerms {
   readonly refused?: boolean | undefined;
   /** The message's id is kept for the whole horizon, because its file may have later dates than its records. */
   readonly keep?: boolean | undefined;
+  /** In a message's first record: where funds are short, the message gets `not-covered` in place of a rejection. */
+  readonly ifCovered?: boolean | undefined;
   /** Earliest settlement, whole seconds since the Unix epoch, within `recordTimeRange`. Absent or 0: none. */
   readonly notBefore?: number | undefined;
   /** The payment settles only in a block dated before this, in the same unit and range. Absent or 0: no such limit. */
@@ -70,7 +72,9 @@ export const recordFlag = { type: 0x0f, refused: 0x10, instant: 0x20, review: 0x
 /** The bits of a currency's number, which has three digits. */
 export const currencyMask = 0x3ff;
 /** The bits of the currency's 16 that mean nothing. The ledger rejects a payment with any of them. */
-export const unusedBits = 0xf000;
+export const unusedBits = 0xe000;
+/** The bit of those 16 that stands for `ifCovered`. */
+export const ifCoveredBit = 0x1000;
 /** The priority has the two bits above the currency. This is their position in the byte at `termsOffset.priority`. */
 const priorityShift = 2;
 
@@ -78,6 +82,11 @@ const priorityShift = 2;
 export function writePriority(view: DataView, start: number, priority: number): void {
   const others = view.getUint8(start + termsOffset.priority) & ~(3 << priorityShift);
   view.setUint8(start + termsOffset.priority, others | (priority << priorityShift));
+}
+
+/** Sets `ifCovered` in the record at byte `start`. */
+export function writeIfCovered(view: DataView, start: number): void {
+  view.setUint8(start + termsOffset.priority, view.getUint8(start + termsOffset.priority) | (ifCoveredBit >> 8));
 }
 
 /** A number and a code index have ten bits each. */
@@ -137,6 +146,7 @@ export function writeTerms(view: DataView, start: number, date: number, terms: R
   const finality = (terms.refused ? recordFlag.refused : 0) | (terms.keep ? recordFlag.keep : 0);
   view.setUint8(start + termsOffset.flags, type | flags | finality);
   if (terms.priority) writePriority(view, start, priorities.indexOf(terms.priority));
+  if (terms.ifCovered) writeIfCovered(view, start);
   const first = isFollowUpType(type) ? encodeFollowUp(terms) : encodeTime(date, terms.notBefore);
   const second = isFollowUpType(type) ? (terms.occurrence ?? 0) : encodeTime(date, terms.rejectAt);
   writeTime(view, start, termsOffset.notBefore, first);
@@ -149,7 +159,8 @@ export function readTerms(view: DataView, start: number, date: number): RecordTe
   const notBefore = readTime(view, start, termsOffset.notBefore);
   const rejectAt = readTime(view, start, termsOffset.rejectAt);
   const priority = (view.getUint8(start + termsOffset.priority) >> priorityShift) & 3;
-  if ((flags | priority | notBefore | rejectAt) === 0) return undefined;
+  const ifCovered = view.getUint8(start + termsOffset.priority) & (ifCoveredBit >> 8);
+  if ((flags | priority | ifCovered | notBefore | rejectAt) === 0) return undefined;
   const terms: { -readonly [Field in keyof RecordTerms]: RecordTerms[Field] } = {};
   if (flags & recordFlag.type) terms.type = recordTypes[flags & recordFlag.type];
   if (flags & recordFlag.instant) terms.instant = true;
@@ -157,6 +168,7 @@ export function readTerms(view: DataView, start: number, date: number): RecordTe
   if (flags & recordFlag.review) terms.review = true;
   if (flags & recordFlag.refused) terms.refused = true;
   if (flags & recordFlag.keep) terms.keep = true;
+  if (ifCovered) terms.ifCovered = true;
   if (isFollowUpType(flags & recordFlag.type)) {
     if (notBefore & maxFollowUps) terms.number = notBefore & maxFollowUps;
     if (notBefore >> numberBits) terms.codeIndex = notBefore >> numberBits;

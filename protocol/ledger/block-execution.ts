@@ -265,7 +265,7 @@ export function openLedger(
       state: () => state,
       position: () => ({ height, time, epochStart: anchor.time }),
     }),
-    ...createShareQueries(() => ({ state, accounts, table, keptIds, time, forgotten: times[0] })),
+    ...createShareQueries(ids, () => ({ state, accounts, table, keptIds, time, forgotten: times[0] })),
     get executed() {
       return executed;
     },

@@ -11,6 +11,7 @@ export const queueSchema = z.object({
     .array(tolerant(pendingPayment))
     .describe("In the order of the queue or, without a currency, oldest first."),
   total: z.int().describe("How many wait, also beyond this list."),
+  silentChains: z.array(z.string()).optional().describe("Shards, or `hub`, whose payments may be missing."),
   next,
 });
 

@@ -14,12 +14,17 @@ interface Paging {
   readonly after?: string;
 }
 
+interface Continued {
+  readonly next?: string | undefined;
+  readonly silentChains?: readonly string[] | undefined;
+}
+
 const maxPage = 100;
 /** A page may be empty, so the number of rows alone would not end a list. */
 const maxPages = 1_000;
 
 /** Follows `next` until it has `limit` rows, and returns the last page with the rows of all. */
-async function readList<Name extends string, Page extends Record<Name, unknown[]> & { next?: string | undefined }>(
+async function readList<Name extends string, Page extends Record<Name, unknown[]> & Continued>(
   desk: Desk,
   path: string,
   filter: Readonly<Record<string, string>>,
@@ -27,13 +32,16 @@ async function readList<Name extends string, Page extends Record<Name, unknown[]
   { limit = maxPage, after }: Paging,
 ): Promise<Page> {
   const rows: unknown[] = [];
+  const silent = new Set<string>();
   for (let pages = 1, next = after; ; pages++) {
     const size = String(Math.max(1, Math.min(maxPage, limit - rows.length)));
     const query = new URLSearchParams({ ...filter, limit: size, ...(next && { after: next }) });
     const page = await askGateway(desk, "GET", `${path}?${query}`, schema);
     rows.push(...page[name]);
+    for (const chain of page.silentChains ?? []) silent.add(chain);
     next = page.next;
-    if (next === undefined || rows.length >= limit || pages === maxPages) return { ...page, [name]: rows };
+    if (next === undefined || rows.length >= limit || pages === maxPages)
+      return { ...page, [name]: rows, ...(silent.size > 0 && { silentChains: [...silent] }) };
   }
 }
 
@@ -59,6 +67,8 @@ export async function listQueue(desk: Desk, queue: string | undefined, paging: P
   else if (rows.length === 0) output.line(queue ? `The ${queue} queue is empty.` : "No payment waits.");
   else printTable(output, ["place", "priority", "counterparty", "amount", "reference", "id", "why it waits"], rows);
   if (!output.json && list.next) output.line(`${list.total} wait in all. For more, add --after ${list.next}`);
+  if (!output.json && list.silentChains)
+    output.line(`Payments may be missing, since there is no answer from ${plainText(list.silentChains.join(", "))}.`);
   return exitCodes.ok;
 }
 

@@ -55,7 +55,10 @@ export const readInstitutions = () =>
 
 /** Other banks decide how long recalls take to list, and must not delay the queue. */
 export const readWaiting = (query: Query) =>
-  read<{ payments: Waiting[]; total: number; next?: string }>("/gateway/pending", { ...query, recalls: "false" });
+  read<{ payments: Waiting[]; total: number; next?: string; silentChains?: string[] }>("/gateway/pending", {
+    ...query,
+    recalls: "false",
+  });
 
 export const readRecalls = (query: Query) =>
   readFilledPage<{ recalls: Recall[]; next?: string; note?: string }>(

@@ -28,7 +28,9 @@ import {
   decodeAt,
   isCustomerTransferAt,
   isDecisionAt,
+  isIfCoveredAt,
   isRequestAt,
+  isShortOfFunds,
   type ValidationInputs,
   validatePayment,
 } from "./rules.ts";
@@ -47,6 +49,7 @@ const fenced = receiptCode("fenced");
 const notHome = receiptCode("not-home");
 const shareFull = receiptCode("share-full");
 const numberTaken = receiptCode("number-taken");
+const notCovered = receiptCode("not-covered");
 const held = receiptCode("held");
 const applied = receiptCode("applied");
 
@@ -131,6 +134,7 @@ export function* transferEntries(
     if (code === applied) code = applyDecision(context, sender, decodeAt(entry, at), true);
     // A payment that has settled is a duplicate before anything else, but only its institution is told so.
     else if (consumesMessageId(code)) code = findDuplicate(context, known.payments, sender, i) || code;
+    if (isShortOfFunds(code) && isIfCoveredAt(entry, at)) code = notCovered;
     if (isReceived(code)) {
       known.payments.use(i, height, position + i, code);
       applyTransfer(context, entry, at, code);

@@ -29,6 +29,7 @@ import { messageIdKind } from "../state/remembered-ids/kinds.ts";
 import type { RememberedIds } from "../state/remembered-ids/store.ts";
 import { countUnsettled, type ReceiptSource, receiptSource } from "../trees/receipt-tree.ts";
 import { type Delegations, delegationsOf, encodeEntryOutcomes, type transferEntries } from "./bundle-execution.ts";
+import { lacksCover } from "./cover.ts";
 import { beyondHorizon } from "./id-lifetime.ts";
 import { askedBy, type MessageOutcome } from "./message-outcome.ts";
 import { openDaysAt } from "./open-days.ts";
@@ -164,6 +165,7 @@ function findObstacle(
   if (isFenced(fences[institution], fencingToken, time) && hasCustomerTransfer(message)) return receiptCode("fenced");
   if (hasTakenNumber(context, institution, { view: viewOf(message.records), stride: recordLength }, 0, records.count))
     return receiptCode("number-taken");
+  if (lacksCover(context.rules, context.ids, records)) return receiptCode("not-covered");
   return meter.findShortage(records) ? receiptCode("share-full") : undefined;
 }
 

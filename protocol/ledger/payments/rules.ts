@@ -8,6 +8,7 @@ import { type PaymentRecord, readRecord, recordLength } from "../../codec/paymen
 import {
   accountMask,
   currencyMask,
+  ifCoveredBit,
   priorities,
   recordFlag,
   recordTypes,
@@ -79,6 +80,12 @@ export const flagsAt = (record: Uint32Array, at: number): number => (record[at +
 export const isRefusedAt = (record: Uint32Array, at: number): boolean =>
   (flagsAt(record, at) & recordFlag.refused) !== 0;
 
+export const isIfCoveredAt = (record: Uint32Array, at: number): boolean =>
+  (record[at + currencyWord]! & ifCoveredBit) !== 0;
+
+/** Returns whether more money would have avoided this rejection. */
+export const isShortOfFunds = (code: number): boolean => code === insufficientFunds || code === fundsReserved;
+
 export function isDecisionAt(record: Uint32Array, at: number): boolean {
   const type = flagsAt(record, at) & recordFlag.type;
   return type >= firstDecision && type <= reorder && !isRefusedAt(record, at);
@@ -131,7 +138,7 @@ export interface ValidationInputs {
 
 /**
  * Returns the result that the record which begins at word `at` would have on the accounts as they are. It checks neither
- * for duplicates nor for room among the pending payments.
+ * for duplicates nor for room among the pending payments. `debited`: minor units that leave its account before it.
  */
 export function validatePayment(
   rules: ValidationInputs,
@@ -139,6 +146,7 @@ export function validatePayment(
   record: Uint32Array,
   at: number,
   atomic: boolean,
+  debited = 0,
 ): number {
   const { count, columns, suspended: stopped, dates } = rules;
   const date = record[at + dateWord] as number;
@@ -187,10 +195,10 @@ export function validatePayment(
     const code = judgeRequest(rules, request, amount);
     // A defunding must also leave what the bank has set aside.
     const isDefunding = code === awaitsFunder && columns.institution[debtor] === institution;
-    return (isDefunding && validateFunds(rules, record, at, amount, false)) || code;
+    return (isDefunding && validateFunds(rules, record, at, debited + amount, false)) || code;
   }
   // Two banks behind one account need no funds to pay each other.
-  const funds = debtor === creditor ? settled : validateFunds(rules, record, at, amount, mayWait);
+  const funds = debtor === creditor ? settled : validateFunds(rules, record, at, debited + amount, mayWait);
   const isAsked = (flags & (recordFlag.type | recordFlag.instant)) === recordFlag.instant;
   if (funds !== settled || !isAsked || columns.confirmInstant[creditor] === 0) return funds;
   if ((columns.held[debtor] as number) + amount > maxBalance) return amountTooLarge;

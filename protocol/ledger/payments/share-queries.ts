@@ -1,7 +1,9 @@
-/** Answers questions about shares outside a block's execution. */
+/** Answers questions about shares and funds outside a block's execution. */
 import { entryOffset } from "../../codec/payment-bundle.ts";
 import { creditBundle, entryLength, type PaymentMessage } from "../../codec/payment-message.ts";
+import type { RememberedIds } from "../state/remembered-ids/store.ts";
 import { partOfVolumeUsed, type Resource, resourceNames, type Share } from "../state/shares/allocation.ts";
+import { lacksCover } from "./cover.ts";
 import { keptDateOf } from "./id-lifetime.ts";
 import { type Books, validationInputs } from "./message-execution.ts";
 import type { ValidationInputs } from "./rules.ts";
@@ -22,6 +24,8 @@ export interface ShareQueries {
    * is too small for the shares turns a message away. No block enforces this, so one entry decides for its bundle.
    */
   checkIdRoom(message: PaymentMessage, freeIds: number): string;
+  /** Returns whether the next block would probably answer `not-covered` to the message, or to every entry of the bundle. */
+  lacksCover(message: PaymentMessage): boolean;
 }
 
 function* entriesOf(rules: ValidationInputs, bundle: PaymentMessage): Generator<Records> {
@@ -59,7 +63,7 @@ function openMeter(books: Books, time: number) {
 }
 
 /** `now`: the ledger after its newest block, and that block's time, ms. */
-export function createShareQueries(now: () => Books & { readonly time: number }): ShareQueries {
+export function createShareQueries(ids: RememberedIds, now: () => Books & { readonly time: number }): ShareQueries {
   let opened: ReturnType<typeof openMeter> | undefined;
 
   function current() {
@@ -84,11 +88,16 @@ export function createShareQueries(now: () => Books & { readonly time: number })
       }
       return reason;
     },
+    lacksCover(message) {
+      const { rules } = current();
+      for (const records of recordsByBank(rules, message)) if (!lacksCover(rules, ids, records)) return false;
+      return true;
+    },
     checkIdRoom(message, freeIds) {
-      const { rules, ids, unusedIds } = current();
+      const { rules, ids: used, unusedIds } = current();
       if (freeIds >= unusedIds) return "";
       for (const records of recordsByBank(rules, message))
-        if ((ids[records.sender] ?? 0) > dynamicThreshold(records, freeIds)) return partOfVolumeUsed;
+        if ((used[records.sender] ?? 0) > dynamicThreshold(records, freeIds)) return partOfVolumeUsed;
       return "";
     },
   };

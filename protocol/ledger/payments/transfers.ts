@@ -41,7 +41,7 @@ export interface TransferContext extends BlockContext {
 }
 
 /** Returns the message's records as words in place, or copied once if they are not aligned. */
-export function recordWords({ records }: PaymentMessage): Uint32Array {
+export function recordWords({ records }: Pick<PaymentMessage, "records">): Uint32Array {
   // `slice()` would not do: a Buffer's shares its memory and stays unaligned.
   const aligned = records.byteOffset % 4 === 0 ? records : new Uint8Array(records);
   return new Uint32Array(aligned.buffer, aligned.byteOffset, aligned.byteLength / 4);

@@ -141,6 +141,7 @@ export const receiptTable = [
     reason: "AM18",
     help: "The bank has as many open funding requests as it may.",
   },
+  { code: 58, name: "not-covered", reason: "", help: "Funds are short, and the sender has asked not to be rejected." },
 ] as const satisfies readonly Receipt[];
 
 export type ReceiptName = (typeof receiptTable)[number]["name"];
@@ -162,6 +163,7 @@ const fenced = receiptCode("fenced");
 const beyondHorizon = receiptCode("beyond-horizon");
 const shareFull = receiptCode("share-full");
 const numberTaken = receiptCode("number-taken");
+const notCovered = receiptCode("not-covered");
 const notHome = receiptCode("not-home");
 const packetTaken = receiptCode("packet-taken");
 const packetRefused = receiptCode("packet-refused");
@@ -183,6 +185,7 @@ export const isRetry = (code: number): boolean =>
   code === delegateLimit ||
   code === beyondHorizon ||
   code === numberTaken ||
+  code === notCovered ||
   code === notHome;
 
 /** Returns whether the record was turned down. That is final if the code `consumesMessageId`. */

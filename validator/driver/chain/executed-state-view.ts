@@ -32,6 +32,7 @@ export interface ChainView {
   readonly time: number;
   readonly checkShare: SettlementLedger["checkShare"];
   readonly checkIdRoom: SettlementLedger["checkIdRoom"];
+  readonly lacksCover: SettlementLedger["lacksCover"];
   readonly judgePacket: SettlementLedger["judgePacket"];
   shares(): readonly BankShare[];
   horizon(): Horizon;
@@ -111,6 +112,7 @@ export function createChainView(
     judgePacket: (packet) => ledger().judgePacket(packet),
     checkShare: (message) => ledger().checkShare(message),
     checkIdRoom: (message, freeIds) => ledger().checkIdRoom(message, freeIds),
+    lacksCover: (message) => ledger().lacksCover(message),
     shares: () => ledger().state.institutions.map(({ bic }, i) => ({ bic, ...ledger().shareUse(i)! })),
     horizon: () => ({ forgottenUntil: ledger().forgottenUntil, height: ledger().executed.height, time: time() }),
     directory() {

@@ -29,7 +29,8 @@ export const followUps: Feature = {
           atomic: dice.chance(0.3),
           // The loser of a race is never executed.
           life: defaultLifetimeMs,
-          terms: { type, number, reference },
+          // One that is not covered must leave its number to the others.
+          terms: { type, number, reference, ifCovered: i === 0 },
         };
         if (!options.atomic && dice.chance(0.5)) submitBundle(anyMember(), [options]);
         else submit(anyMember(), options);

@@ -17,12 +17,14 @@ function noticesOf(account: Account, now: string) {
   const missing = unitsOf(dueToday.outgoing) - unitsOf(available);
   const texts = [
     floor &&
+      balance &&
       unitsOf(balance) < unitsOf(floor) &&
       `The ${name} balance is below your floor of ${money(floor, currency)}.`,
     ceiling &&
+      balance &&
       unitsOf(balance) > unitsOf(ceiling) &&
       `The ${name} balance is above your ceiling of ${money(ceiling, currency)}.`,
-    missing > 0n && `${money(decimalOf(missing, balance), currency)} more is due today than is available.`,
+    missing > 0n && `${money(decimalOf(missing, available), currency)} more is due today than is available.`,
     !account.name &&
       customerCutOff &&
       Date.parse(now) >= Date.parse(customerCutOff) &&
@@ -55,7 +57,7 @@ function renderAccount(session: Session, account: Account, all: readonly Account
     element("div", { class: "card-head" }, element("h3", {}, nameOf(account)), note(`Business day ${day}`)),
     element("p", { class: "figure" }, formatMoney(account.available), element("span", {}, " available")),
     facts([
-      ["Balance", formatMoney(account.balance)],
+      ["Balance", account.balance ? formatMoney(account.balance) : "Unknown"],
       ["Held", unlessZero(account.held)],
       ["In transit", unlessZero(account.inTransit)],
       ["Due today", formatMoney(dueToday.outgoing)],
@@ -77,7 +79,12 @@ export const accountsPanel = (visit: Visit) =>
   panel(visit, {
     title: "Accounts",
     load: readAccounts,
-    render: ({ accounts, time }) => [
+    render: ({ accounts, time, silentChains }) => [
+      silentChains &&
+        notice(
+          "warn",
+          `Balances are unknown, since there is no answer from ${silentChains.join(", ")}. You can still pay what is available.`,
+        ),
       ...accounts.flatMap((account) => noticesOf(account, time)),
       element("div", { class: "accounts" }, ...accounts.map((one) => renderAccount(visit.session, one, accounts))),
     ],

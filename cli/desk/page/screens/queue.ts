@@ -6,7 +6,20 @@ import { readAccounts, readWaiting, type Waiting } from "../api.ts";
 import { openForm } from "../dialog.ts";
 import { cancelForm, moveForm, rejectForm } from "../forms/waiting.ts";
 import { panel, type Visit } from "../panel.ts";
-import { badge, button, dateAndTime, element, empty, group, link, money, pager, table, twoLines } from "../parts.ts";
+import {
+  badge,
+  button,
+  dateAndTime,
+  element,
+  empty,
+  group,
+  link,
+  money,
+  notice,
+  pager,
+  table,
+  twoLines,
+} from "../parts.ts";
 import { whyItWaits } from "../why-it-waits.ts";
 import { kindOf, paymentLink } from "./labels.ts";
 
@@ -63,12 +76,16 @@ const waitingTable = (session: Session, payments: readonly Waiting[]) =>
     payments,
   );
 
+const mayBeIncomplete = (silentChains: readonly string[] | undefined) =>
+  silentChains && notice("warn", `Payments may be missing, since there is no answer from ${silentChains.join(", ")}.`);
+
 export const waitingPreview = (visit: Visit) =>
   panel(visit, {
     title: "Waiting payments",
     aside: link("queue", {}, "Open the queue"),
     load: () => readWaiting({ limit: previewSize }),
-    render: ({ payments, total }) => [
+    render: ({ payments, total, silentChains }) => [
+      mayBeIncomplete(silentChains),
       payments.length === 0 ? empty("No payment waits.") : waitingTable(visit.session, payments),
       total > payments.length && empty(`These are the oldest ${payments.length} of ${formatCount(total)}.`),
     ],
@@ -87,7 +104,7 @@ export function queueScreen(visit: Visit) {
     });
     return { queues: accounts.map(({ currency, queuedPayments }) => ({ currency, queuedPayments })), chosen, ...page };
   }
-  function render({ queues, chosen, payments, total, next }: Awaited<ReturnType<typeof load>>) {
+  function render({ queues, chosen, payments, total, next, silentChains }: Awaited<ReturnType<typeof load>>) {
     function choice(of: string, label: string) {
       const made = link("queue", { of }, label);
       if (of === chosen) made.setAttribute("aria-current", "true");
@@ -100,6 +117,7 @@ export function queueScreen(visit: Visit) {
     const here = new URLSearchParams({ ...Object.fromEntries(query), of: chosen });
     return [
       element("div", { class: "choices" }, ...choices, choice("all", "Everything that waits")),
+      mayBeIncomplete(silentChains),
       payments.length === 0 ? empty("No payment waits here.") : waitingTable(session, payments),
       pager("queue", here, next, total > 0 ? `${formatCount(payments.length)} of ${formatCount(total)}, ${order}` : ""),
     ];

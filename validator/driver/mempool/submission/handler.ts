@@ -55,6 +55,8 @@ export interface SubmitHandlerOptions
 const payments = { sender: "clients" };
 const files = { sender: "clients" };
 
+const uncovered = { kind: "refused", code: "AM04", reason: "funds do not cover the message now" } as const;
+
 const duplicate = {
   kind: "refused",
   code: "DU01",
@@ -210,6 +212,7 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
       if (archiveHeadroom(options.store.history) < 0) return refuseUntilArchived(options);
       const shortage = checkRoom(options, checked.submission);
       if (shortage !== "") return { kind: "not-ready", reason: shortage };
+      if (options.chain().lacksCover(checked.submission.message)) return uncovered;
       // Another call with the same id may have arrived during the lookup in the log.
       const { message, hash } = checked.submission;
       if (submissions.find(message.header.institution, messageIdOf(message.header, hash)))

@@ -165,7 +165,9 @@ describe("a bank's available funds and its pending payments need only its home",
     get: (path: string) => Promise<{ accounts: Record<string, unknown>[] }>,
     silentChains: readonly string[],
   ) {
-    const [list, pending, queue] = await Promise.all(["/accounts", "/pending", "/pending?queue=EUR"].map(get));
+    const [list, pending, queue] = await Promise.all(
+      ["/accounts", "/pending", "/pending?queue=EUR"].map((path) => get(path)),
+    );
     expect(list).toMatchObject({ silentChains });
     expect(list!.accounts[0]).toMatchObject({ available: "100.00", dueToday: { outgoing: "0.00" } });
     for (const unknown of ["balance", "inTransit", "dueToday.incoming"])

@@ -115,9 +115,19 @@ export class Bank {
     return JSON.parse((await this.#read(path)).body);
   }
 
+  /** Returns `GET /accounts` once every chain answers, so that the balances are known. */
+  async accounts() {
+    const deadline = patientNow() + patienceMs;
+    for (; ; await sleepScaled(retryMs)) {
+      const { accounts, silentChains } = await this.get("/accounts");
+      if (!silentChains) return accounts;
+      assert(patientNow() < deadline, `${this.bic} gets no answer from ${silentChains}`);
+    }
+  }
+
   /** Returns the balance of the first account in this currency, in minor units. */
   async balance(currency = "EUR"): Promise<number> {
-    const { accounts } = await this.get("/accounts");
+    const accounts = await this.accounts();
     const account = accounts.find((each: { currency: string }) => each.currency === currency);
     assert(account, `${this.bic} has no account in ${currency}`);
     return Number(account.balance.replace(".", ""));

@@ -33,7 +33,7 @@ test("an empty shard that was deleted is missed until it is retired, and then a 
   await it.swarm.govern({ kind: "retire-link", name: "p2" });
   await serveOnly(["p1"]);
   expect([await notifications(), await balanceOf(payee)]).toEqual([204, "5000.00"]);
-}, 60_000);
+});
 
 test("balances and later statements keep what was paid in a retired shard, and its own days are gone", async () => {
   const today = Date.now();
@@ -54,4 +54,4 @@ test("balances and later statements keep what was paid in a retired shard, and i
   expect(await statementOf(0)).toEqual([410]);
   for (const days of [16, 18]) expect(await statementOf(days)).toEqual([200, "5030.00", "5030.00"]);
   for (const bic of [payer, payee]) expect((await it.get(`/payments/${uetrAt(1)}`, bic)).status).toBe(404);
-}, 60_000);
+});

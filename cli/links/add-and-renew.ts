@@ -18,7 +18,17 @@ import type { Output } from "../output/output.ts";
 import { applyManifests } from "../swarms/apply.ts";
 import { sendOrder, swarmReader } from "../swarms/lifecycle.ts";
 import { type ReadManifests, readManifests } from "../swarms/read-manifest-files.ts";
-import { bothWays, type ChainView, checkLineage, isUnusedAt, linkProblems, renewalOf } from "./findings.ts";
+import {
+  bothWays,
+  type ChainView,
+  checkLineage,
+  describeRecovery,
+  endAt,
+  findLostMoves,
+  isUnusedAt,
+  linkProblems,
+  renewalOf,
+} from "./findings.ts";
 import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
 
 export interface AddOptions extends ApproveOptions {
@@ -121,7 +131,8 @@ async function ensureSwarm(steps: Steps, hub: string, name: string, file: string
 async function openLinks(steps: Steps, hub: ChainView, shards: readonly ChainView[]): Promise<Outcome> {
   const refusals = shards.flatMap((shard) => checkLineage(hub, shard) || []);
   if (refusals.length > 0) return failed(exitCodes.refused, refusals.join("\n"));
-  for (const shard of shards) {
+  // A restored hub waits only for the links that it has, so those that it has lost come first.
+  for (const shard of shards.toSorted((a, b) => Number(!endAt(hub, b)) - Number(!endAt(hub, a)))) {
     for (const [receiver, sender] of bothWays(hub, shard)) {
       const trusted = await renewTrust(steps, shard.name, receiver, sender);
       if (trusted.kind === "failed") return trusted;
@@ -134,8 +145,13 @@ async function openLinks(steps: Steps, hub: ChainView, shards: readonly ChainVie
     if (now.kind === "failed") return now;
     const late = shards.filter(({ name }) => {
       const shard = now.shards.find((each) => each.name === name);
-      return !shard || shard.links?.awaitsHub || linkProblems(now.hub, shard, Date.now()).length > 0;
+      if (!shard) return true;
+      const { recovering, ahead } = endAt(now.hub, shard) ?? {};
+      // Packets arrive, and only governors can do the rest.
+      if (findLostMoves(now.hub).length > 0) return recovering && !ahead;
+      return recovering || shard.links?.awaitsHub || linkProblems(now.hub, shard, Date.now()).length > 0;
     });
+    if (late.length === 0) for (const line of describeRecovery(now.hub)) steps.output.error(line);
     const names = late.map(({ name }) => name).join(", ");
     return late.length > 0 ? waiting(`packets on ${names} (see swarm link audit ${hub.swarm})`) : done;
   });

@@ -65,6 +65,8 @@ test("money in transit is listed, and is no debt even if it arrives between the 
   const { linked, family, fund, audit, obstacles } = start();
   expect(audit()).toEqual({
     flows: [],
+    debts: [],
+    recovery: [],
     homes: [],
     lostBanks: [],
     lostAccounts: [],
@@ -78,6 +80,22 @@ test("money in transit is listed, and is no debt even if it arrives between the 
   expect([verdictOf(audit()), obstacles()]).toEqual([exitCodes.ok, []]);
   linked.relayAll();
   expect(buildAudit({ ...family(), hub }, family(), linked.now).flows).toEqual([]);
+});
+
+test("funding that a restored hub lost is owed until the link is renewed, and a debt fails the audit", () => {
+  const { linked, checkpoint, family, fund, audit, obstacles } = start();
+  const restore = checkpoint("hub");
+  fund(7, "a");
+  linked.relayAll();
+  restore();
+  const owed = { to: "p", bic: bank, state: "owed", amount: 7 };
+  expect(audit()).toMatchObject({ flows: [owed], restores: [{ name: "hub" }] });
+  expect(verdictOf(audit())).toBe(exitCodes.failed);
+  for (const name of linked.shards) linked.relink(name);
+  linked.relayAll();
+  expect([linked.balance("p", 0), verdictOf(audit()), obstacles()]).toEqual([100, exitCodes.ok, []]);
+  const debts = [{ bic: bank, currency: "EUR", amount: 7 }];
+  expect(verdictOf(buildAudit(family(), family(), linked.now, debts))).toBe(exitCodes.failed);
 });
 
 test("a move and an account that a restored hub lost are listed", () => {
@@ -103,10 +121,15 @@ test("a move that a restored hub lost may be repeated, but only to the same home
   restore();
   for (const name of linked.shards) linked.relink(name);
   linked.relayAll();
-  expect(obstacles(bank, "hub")).toHaveLength(2);
+  expect(audit().recovery).toEqual([
+    expect.stringContaining("waits for p, q"),
+    expect.stringContaining(`swarm link move hub ${bank} --to q`),
+  ]);
+  expect(obstacles(bank, "hub")).toEqual(expect.arrayContaining([...audit().recovery]));
+  expect(obstacles(bicOf(1), "p")).toEqual(audit().recovery);
   expect(obstacles(bank, "q")).toEqual([]);
   begin();
-  expect(audit()).toMatchObject({ flows: [], homes: [] });
+  expect(audit()).toMatchObject({ flows: [], homes: [], recovery: [] });
   expect(["hub", "p", "q"].map((name) => linked.balance(name, 0))).toEqual([0, 0, 100]);
 });
 

@@ -2,6 +2,7 @@
 import { type DirectionStatus, staleSeconds } from "../../client/relay-status.ts";
 import type { ValidatorSwarmSpec } from "../../operator/api/spec/spec.ts";
 import { servedInstitutions } from "../../operator/objects/gateway-placement.ts";
+import { listLostMoves } from "../../protocol/ledger/links/recovery.ts";
 import { isUnused } from "../../protocol/ledger/links/retirement.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
@@ -9,7 +10,6 @@ import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { findLink, type Link, type Links } from "../../protocol/ledger/state/links/state.ts";
 import { decodeTotals, unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
-import { money } from "../output/money.ts";
 import type { Flow } from "./json-output-schemas.ts";
 
 export interface Bank {
@@ -137,8 +137,8 @@ function flowsBetween(receiver: ChainView, sender: ChainView): Flow[] {
 }
 
 /**
- * Compares what was credited in the first reading with what was sent in a later one. Totals only grow, so money that
- * moves meanwhile is never taken for a debt.
+ * Compares what was credited in the first reading with what was sent in a later one, so that money which moves meanwhile
+ * is never taken for a debt.
  */
 export function findFlows(first: Family, later: Family): Flow[] {
   return later.shards.flatMap((shard) => {
@@ -146,9 +146,6 @@ export function findFlows(first: Family, later: Family): Flow[] {
     return before ? [...flowsBetween(first.hub, shard), ...flowsBetween(before, later.hub)] : [];
   });
 }
-
-export const describeDebt = ({ from, to, bic, amount, currency }: Flow): string =>
-  `${to} has credited ${bic} ${money(amount, currency)} more than ${from} has sent.`;
 
 export const placeOf = (bank: Bank): string => (isMoving(bank) ? `moving to ${homeOf(bank)}` : homeOf(bank));
 
@@ -161,6 +158,28 @@ export const findDisagreements = ({ hub, shards }: Family) =>
       return { bic: bank.bic, shard: name, atShard: placeOf(bank), atHub: known ? placeOf(known) : "unknown" };
     }),
   );
+
+/** Returns the newest move of each bank that shards have reported to the hub, and that it has yet to repeat. */
+export function findLostMoves({ links, banks }: ChainView) {
+  const reported = (links?.all ?? []).flatMap((link) => listLostMoves(link, banks));
+  const newest = new Map(reported.sort(([, a], [, b]) => a.moves - b.moves));
+  return [...newest].flatMap(([index, { home }]) => (banks[index] ? { bic: banks[index].bic, home } : []));
+}
+
+/** Returns a sentence for each thing that a restored hub waits for. */
+export function describeRecovery(hub: ChainView): string[] {
+  const { awaitsShards, all = [] } = hub.links ?? {};
+  const names = all.flatMap(({ name, recovering }) => (recovering ? name : [])).join(", ");
+  return [
+    ...(awaitsShards
+      ? [`The restored hub waits for ${names}. Until then its banks and restored shards cannot pay.`]
+      : []),
+    ...findLostMoves(hub).map(
+      ({ bic, home }) =>
+        `A shard reports a move that the hub has lost. If it took place, repeat it: swarm link move ${hub.swarm} ${bic} --to ${home}`,
+    ),
+  ];
+}
 
 /** Returns the shards' accounts that the hub does not have at the same index, in order. */
 export const findLostAccounts = ({ hub, shards }: Family) =>
@@ -190,11 +209,10 @@ export const findMissingZones = (hub: ValidatorSwarmSpec, home: ValidatorSwarmSp
 
 /** Returns what forbids the first step of a move to `home`, as far as the links show it. */
 export function findObstacles(first: Family, later: Family, bics: readonly string[], home: string, now: number) {
-  // Only repeating a move that a restored hub has lost ends the disagreement and the debt that it left.
-  const expects = (shard: string, bic: string) =>
-    later.shards.some(
-      ({ name, banks }) => name === shard && banks.some((bank) => bank.bic === bic && homeOf(bank) === home),
-    );
+  const lost = findLostMoves(later.hub);
+  // Only repeating a move that a restored hub has lost ends the disagreement, and the wait that it causes.
+  const fresh = bics.filter((bic) => !lost.some((move) => move.bic === bic && move.home === home));
+  if (fresh.length === 0) return [];
   const homes = later.hub.banks.filter(({ bic }) => bics.includes(bic)).map(homeOf);
   const isInvolved = ({ name }: { readonly name: string }) => name === home || homes.includes(name);
   return [
@@ -203,12 +221,9 @@ export function findObstacles(first: Family, later: Family, bics: readonly strin
       .map(({ name, reason }) => `What ${name} has credited is unknown. ${reason}`),
     ...later.shards.filter(isInvolved).flatMap((shard) => linkProblems(later.hub, shard, now)),
     ...later.shards.flatMap((shard) => ownSuspensions(shard, bics)),
-    ...findFlows(first, later)
-      .filter(({ state, bic }) => state === "owed" && bics.includes(bic))
-      .filter(({ to, bic }) => to !== home || !expects(to, bic))
-      .map((debt) => `${describeDebt(debt)} See swarm link audit.`),
+    ...(later.hub.links?.awaitsShards ? describeRecovery(later.hub) : []),
     ...findDisagreements(later)
-      .filter(({ bic, shard }) => bics.includes(bic) && !expects(shard, bic))
+      .filter(({ bic }) => fresh.includes(bic))
       .map(({ bic, shard }) => `${shard} and the hub disagree on the home of ${bic}. See swarm link audit.`),
   ];
 }

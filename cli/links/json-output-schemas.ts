@@ -36,13 +36,20 @@ const flow = z.object({
   to: text("The receiving chain."),
   bic,
   currency,
-  state: z.enum(["in-transit", "withheld", "owed"]).meta({ description: "`owed`: credited beyond what was sent." }),
+  state: z
+    .enum(["in-transit", "withheld", "owed"])
+    .meta({ description: "`owed`: a debit that the receiving chain has not booked." }),
   amount: amount("Minor units."),
 });
 export type Flow = z.infer<typeof flow>;
 
+const debt = z.object({ bic, currency, amount: amount("Minor units beyond the debit cap.") });
+export type Debt = z.infer<typeof debt>;
+
 export const linkAuditSchema = z.object({
   flows: list(flow, "Accounts whose totals differ at the ends of a link."),
+  debts: list(debt, "After a restore: accounts that are overdrawn beyond their debit cap."),
+  recovery: list(z.string(), "What the hub waits for after a restore."),
   homes: list(
     z.object({ bic, shard, atShard: text("Its home there."), atHub: text("Its home at the hub.") }),
     "Homes on which chains disagree.",

@@ -13,7 +13,7 @@ import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import type { ApproveOptions } from "../governance/proposals.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
-import { type Bank, type ChainView, type Family, findMissingZones, findObstacles } from "./findings.ts";
+import { type Bank, type ChainView, type Family, findLostMoves, findMissingZones, findObstacles } from "./findings.ts";
 import { callOptions } from "./read-chains.ts";
 import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
 
@@ -63,19 +63,20 @@ function unreadable({ unknown }: Family, name: string | undefined): Failed {
 /** Step 1, for the banks that have not taken it. */
 async function beginMove(steps: Steps, family: Family, bics: string[], options: MoveOptions): Promise<Outcome> {
   const { to, rejectWaiting = false } = options;
-  const leaving = banksAt(family.hub, bics).filter((bank) => homeOf(bank) !== to);
+  const lost = findLostMoves(family.hub).flatMap(({ bic, home }) => (home === to ? bic : []));
+  const leaving = banksAt(family.hub, bics).filter((bank) => homeOf(bank) !== to || lost.includes(bank.bic));
   if (leaving.length === 0) return done;
   const later = await steps.reader.family(family.hub.swarm);
   if (later.kind === "failed") return later;
   const names = leaving.map(({ bic }) => bic);
   const obstacles = findObstacles(family, later, names, to, Date.now());
-  for (const name of new Set([hubName, ...leaving.map(homeOf)])) {
+  for (const name of new Set([hubName, to, ...leaving.map(homeOf)])) {
     const chain = chainNamed(later, name);
     const store = chain ? await checkStore(steps, chain.swarm) : unreadable(later, name);
     if (store.kind === "failed") obstacles.push(store.reason);
   }
   obstacles.push(...(await checkZones(steps, later, names, to)));
-  for (const bank of leaving) {
+  for (const bank of leaving.filter(({ bic }) => !lost.includes(bic))) {
     const home = chainNamed(later, homeOf(bank));
     if (isMoving(bank)) obstacles.push(`${bank.bic} is moving to ${homeOf(bank)}. Finish that move first.`);
     else if (home) obstacles.push(...(await checkBank(steps, home, bank, rejectWaiting)));
@@ -85,7 +86,8 @@ async function beginMove(steps: Steps, family: Family, bics: string[], options: 
     `Proposing step 1 of 2, after which ${names.join(", ")} cannot pay until checkpoints are verified.`,
   );
   const action = { kind: "set-home", bics: names, home: to, moving: true } as const;
-  return govern(steps, later.hub, action, (hub) => banksAt(hub, names).every((bank) => homeOf(bank) === to));
+  const hasBegun = (bank: Bank, i: number) => homeOf(bank) === to && bank.moves > leaving[i]!.moves;
+  return govern(steps, later.hub, action, (hub) => banksAt(hub, names).every(hasBegun));
 }
 
 async function checkZones({ cluster }: Steps, family: Family, bics: readonly string[], to: string) {
@@ -97,33 +99,32 @@ async function checkZones({ cluster }: Steps, family: Family, bics: readonly str
   return home.kind === "failed" ? [home.reason] : findMissingZones(hub.spec, home.spec, bics);
 }
 
-/** Returns why the bank's accounts or payments keep it in its home. */
+/** Returns why the bank's payments keep it in its home. */
 async function checkBank({ reader }: Steps, home: ChainView, { bic }: Bank, rejectWaiting: boolean) {
   const institution = indexAt(home, bic);
   const read = await reader.ask(home.swarm, async (settlement) => {
-    const { accounts } = await settlement.getAccounts({ institution }, callOptions);
     const { payments, nextPageToken } = await settlement.listPending({ institution }, callOptions);
     const waits = payments.some(({ sender, reason }) => sender === institution && reason !== receiptCode("held"));
-    // A hold can still settle after the move has begun.
-    const usesCap = accounts.some(({ balance, held }) => balance < held);
-    return { usesCap, waits: waits || nextPageToken !== "" };
+    return waits || nextPageToken !== "";
   });
   if (read.kind === "failed") return [read.reason];
-  const { usesCap, waits } = read.answer;
-  const obstacles: string[] = [];
-  if (usesCap) obstacles.push(`${bic} is overdrawn in ${home.name}, holds included. Fund it first.`);
-  if (waits && !rejectWaiting)
-    obstacles.push(`${bic} has waiting payments, which would end as bank-moved. Wait, or add --reject-waiting.`);
-  return obstacles;
+  if (!read.answer || rejectWaiting) return [];
+  return [`${bic} has waiting payments, which would end as bank-moved. Wait, or add --reject-waiting.`];
 }
 
-/** Step 2, for the banks that have not taken it. Without the checkpoints, a restore could let a bank pay in two homes. */
+/**
+ * Step 2, for the banks that have not taken it. With the checkpoints, the usual restore undoes neither the move nor the
+ * old home's answers. Any checkpoint of the new home will do: without one, its loss would trap the banks.
+ */
 export async function finishMove(steps: Steps, family: Family, bics: string[], to: string): Promise<Outcome> {
   const departed = await until(steps, async () => {
     const hub = await steps.reader.chain(hubName, family.hub.swarm);
     if (hub.kind === "failed") return hub;
     const moving = banksAt(hub, bics).filter(isMoving);
-    const heights = new Map([[hubName, hub.links?.movedAt ?? 0]]);
+    const heights = new Map([
+      [to, 0],
+      [hubName, hub.links?.movedAt ?? 0],
+    ]);
     for (const { bic, moves, from = hubName, leftAt = 0 } of moving) {
       // Banks are read as executed, links as settled. A restored hub may know the departure before it repeats the step.
       if ((hub.links?.sweptAt ?? 0) < leftAt) return waiting(`the hub to settle the move of ${bic}`);
@@ -133,7 +134,10 @@ export async function finishMove(steps: Steps, family: Family, bics: string[], t
       if (link && old && link.peer.chainId !== old.chainId)
         return failed(exitCodes.refused, `The hub does not trust the chain of ${from}. Run swarm link renew first.`);
       const departure = (from === hubName ? hub.links : link)?.departures?.[indexAt(hub, bic)];
-      if (departure?.moves !== moves) return awaitDeparture(steps, old, bic, from);
+      if (departure?.moves !== moves)
+        return waiting(`${bic} to leave ${from}, which ${old ? "first ends its holds" : "does not answer"}`);
+      if (Object.values(link?.disputed ?? {}).includes(indexAt(hub, bic)))
+        return waiting(`${bic} to repay ${from}, where it owes more than its debit cap allowed (see swarm link audit)`);
       heights.set(from, Math.max(departure.height, heights.get(from) ?? 0));
     }
     return { kind: "departed", names: moving.map(({ bic }) => bic), heights } as const;
@@ -152,22 +156,6 @@ export async function finishMove(steps: Steps, family: Family, bics: string[], t
   steps.output.error("Step 2 of 2. Verified checkpoints contain the departure.");
   const action = { kind: "set-home", bics: names, home: to } as const;
   return govern(steps, family.hub, action, (hub) => !banksAt(hub, names).some(isMoving));
-}
-
-/** Says what keeps a bank in the home that it is leaving. */
-async function awaitDeparture({ reader }: Steps, old: ChainView | undefined, bic: string, from: string) {
-  const silent = waiting(`${bic} to leave ${from}, which does not answer`);
-  if (!old) return silent;
-  const institution = indexAt(old, bic);
-  const read = await reader.ask(old.swarm, async (settlement) => {
-    const { accounts } = await settlement.getAccounts({ institution }, callOptions);
-    return { isOverdrawn: accounts.some(({ balance }) => balance < 0) };
-  });
-  if (read.kind === "failed") return silent;
-  if (!read.answer.isOverdrawn) return waiting(`${bic} to leave ${from}, which first ends its holds`);
-  // The hub's funding follows a moving bank to its new home.
-  const remedy = from === hubName ? "Fund it" : "Set its debit cap to 0 with relimit, until the overdraft is paid";
-  return waiting(`${bic} to leave ${from}, where it is overdrawn. ${remedy}`);
 }
 
 async function checkStore({ cluster }: Steps, swarm: string): Promise<Outcome> {

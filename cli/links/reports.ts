@@ -9,7 +9,7 @@ import { money } from "../output/money.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { green, table, yellow } from "../output/terminal-formatting.ts";
 import {
-  describeDebt,
+  describeRecovery,
   directionOf,
   type Family,
   findDisagreements,
@@ -19,8 +19,8 @@ import {
   linkProblems,
   ownSuspensions,
 } from "./findings.ts";
-import type { LinkAuditResult, LinkStatusResult } from "./json-output-schemas.ts";
-import { ChainReader } from "./read-chains.ts";
+import type { Debt, LinkAuditResult, LinkStatusResult } from "./json-output-schemas.ts";
+import { ChainReader, callOptions } from "./read-chains.ts";
 
 const titled = (...titles: readonly string[]) => titles.map((title) => ({ title }));
 
@@ -45,6 +45,7 @@ export async function showLinks(cluster: ClusterAccess, name: string, output: Ou
     ...shards.flatMap(({ name, links }) =>
       waitsForHub(links, now) ? `${name} takes no payments until it has the hub's present directory.` : [],
     ),
+    ...describeRecovery(hub),
     ...shards.flatMap((each) => ownSuspensions(each)),
     ...unknown.map((each) => each.reason),
     ...banks.flatMap(({ bic, home, moving }) =>
@@ -71,16 +72,40 @@ export async function auditLinks(cluster: ClusterAccess, name: string, output: O
   if (first.kind === "failed") return output.fail(first.code, first.reason);
   const later = await reader.family(name);
   if (later.kind === "failed") return output.fail(later.code, later.reason);
-  const audit = buildAudit(first, later, Date.now());
+  const { debts, unknown } = await readDebts(reader, later);
+  const audit = buildAudit(first, { ...later, unknown: [...later.unknown, ...unknown] }, Date.now(), debts);
   if (output.json) writeJson(output, audit);
   else output.line(formatAudit(audit).join("\n"));
   return verdictOf(audit);
 }
 
+/** Asks each bank's home for its accounts. Without a restore, only a lowered cap leaves a debt, so nothing is asked. */
+async function readDebts(reader: ChainReader, { hub, shards }: Family) {
+  const chains = [hub, ...shards];
+  const debts: Debt[] = [];
+  const unknown: Family["unknown"][number][] = [];
+  for (const { name, swarm, banks } of chains.some(({ restores }) => restores.length > 0) ? chains : []) {
+    const read = await reader.ask(swarm, async (settlement) => {
+      const found: Debt[] = [];
+      for (const [institution, { bic }] of [...banks.entries()].filter(([, bank]) => homeOf(bank) === name)) {
+        const { accounts } = await settlement.getAccounts({ institution }, callOptions);
+        for (const { currency, balance, debitCap } of accounts)
+          if (balance < -debitCap) found.push({ bic, currency, amount: Number(-balance - debitCap) });
+      }
+      return found;
+    });
+    if (read.kind === "failed") unknown.push({ name, reason: read.reason });
+    else debts.push(...read.answer);
+  }
+  return { debts, unknown };
+}
+
 /** Takes two readings, one after the other. `now`: ms. */
-export function buildAudit(first: Family, later: Family, now: number): LinkAuditResult {
+export function buildAudit(first: Family, later: Family, now: number, debts: readonly Debt[] = []): LinkAuditResult {
   return {
     flows: findFlows(first, later),
+    debts,
+    recovery: describeRecovery(later.hub),
     homes: findDisagreements(later),
     // The hub is read first, so an account that was opened since is not lost.
     lostBanks: findLostBanks({ ...first, hub: later.hub }),
@@ -93,19 +118,26 @@ export function buildAudit(first: Family, later: Family, now: number): LinkAudit
   };
 }
 
-export function verdictOf({ flows, homes, lostBanks, lostAccounts, unknown }: LinkAuditResult): ExitCode {
-  if (flows.some(({ state }) => state !== "in-transit") || homes.length + lostBanks.length + lostAccounts.length > 0)
+export function verdictOf(audit: LinkAuditResult): ExitCode {
+  const { flows, debts, recovery, homes, lostBanks, lostAccounts, unknown } = audit;
+  const stuck = flows.filter(({ state }) => state !== "in-transit");
+  if ([stuck, debts, recovery, homes, lostBanks, lostAccounts].some(({ length }) => length > 0))
     return exitCodes.failed;
   return unknown.length > 0 ? exitCodes.unreachable : exitCodes.ok;
 }
 
 const advice = {
   restores:
-    "Their payments are undone, and banks resend every file since the checkpoint. This command cannot list them: each bank finds them among the feed entries that it has read, and an export that had them lists them with `reversal` true (docs/operations/checkpoints.md).",
-  owed: "Have the undone payments resent, and propose lost funding again: that pays this off, and credits nobody twice. Otherwise the bank's next receipts on that link do. Until then it cannot move.",
+    "Their payments and funding are undone on every chain. Propose the funding again, and have banks resend every file since the checkpoint. This command cannot list them: each bank finds them among the feed entries that it has read, and an export that had them lists them with `reversal` true (docs/operations/checkpoints.md).",
+  owed: "The next packet on a current link debits the bank. If it does not, the hub doubts the shard: repeat a lost move first. If the debt is right, raise the bank's debit cap by it until it is booked, or fund a bank that is moving. If it is wrong, restore the shard.",
+  debts:
+    "These banks have spent money that a restore undid, or their cap was lowered. They cannot pay until resent payments, other receipts or funding cover this.",
+  recovery:
+    "Run swarm link renew. Restore a shard that is lost or reports a move that never was. If it is gone for good, renew it with --assume-nothing-lost.",
   withheld:
     "The hub credits a shard no more than it was given. Repeat lost funding, or raise `credit` with set-link if the claim is right.",
-  homes: "If that lasts, the hub has lost a move. Repeat it with swarm link move.",
+  homes:
+    "If that lasts on a current link, the hub has lost a move. Repeat it with swarm link move, to the newest home.",
   banks: "Add them again at the hub, in this order and with these homes. Until then it adds no other bank.",
   accounts:
     "Open them again at the hub, in this order and with their limits. Until then it opens no other account, and no money crosses for them.",
@@ -113,7 +145,7 @@ const advice = {
 };
 
 function formatAudit(audit: LinkAuditResult): readonly string[] {
-  const { flows, homes, lostBanks, lostAccounts, restores, problems, unknown } = audit;
+  const { flows, debts, recovery, homes, lostBanks, lostAccounts, restores, problems, unknown } = audit;
   const section = (title: string, lines: readonly string[], remedy?: string) =>
     lines.length === 0 ? [] : [`${title}:`, ...[...lines, ...(remedy ? [remedy] : [])].map((line) => `  ${line}`)];
   const flowing = (wanted: string) =>
@@ -135,7 +167,13 @@ function formatAudit(audit: LinkAuditResult): readonly string[] {
     ...section("Blocks that restores lost", lostBlocks, advice.restores),
     ...section("In transit", flowing("in-transit")),
     ...section("Withheld", flowing("withheld"), advice.withheld),
-    ...section("Owed", flows.filter(({ state }) => state === "owed").map(describeDebt), advice.owed),
+    ...section("Owed, and not yet debited", flowing("owed"), advice.owed),
+    ...section(
+      "Debts beyond the debit cap",
+      debts.map(({ bic, amount, currency }) => `${money(amount, currency)} of ${bic}`),
+      advice.debts,
+    ),
+    ...section("What the hub waits for", recovery, advice.recovery),
     ...section("Homes on which chains disagree", disputed, advice.homes),
     ...section("Banks that the hub has lost", missing, advice.banks),
     ...section("Accounts that the hub has lost", lost, advice.accounts),

@@ -111,7 +111,7 @@ scenario("own books agree with the statements after the move", async () => {
 });
 
 // The last one, since the banks' books do not expect a waiting payment to end.
-scenario("a bank with an overdraft or a waiting payment is not moved, and takes no cap along", async () => {
+scenario("a waiting payment keeps a bank from moving, and an overdraft moves with it", async () => {
   const { swarms, market } = await started();
   const account = async () => (await swarms.chain("hub").bank(stockholm).get("/accounts")).accounts[0];
   const date = utcDayOf(Date.now() + 2 * dayMs);
@@ -125,15 +125,9 @@ scenario("a bank with an overdraft or a waiting payment is not moved, and takes 
   await market.expectPaidOnce();
   const { code, stderr } = await swarms.hub.cli("link", "move", swarms.chain("hub").name, stockholm, "--to", "p2");
   expect([code, (await entryAt("hub", stockholm))?.moves], stderr).toEqual([4, 0]);
-  expect(stderr).toContain(`${stockholm} is overdrawn in p1`);
   expect(stderr).toContain(`${stockholm} has waiting payments`);
 
-  // As if it had overdrawn while governors were approving the first step.
-  await swarms.govern("hub", { kind: "set-home", bics: [stockholm], home: "p2", moving: true });
-  const move = [stockholm, "--to", "p2"];
-  const held = await swarms.hub.cli("link", "move", swarms.chain("hub").name, ...move, "--timeout", "10");
-  expect(held.stderr).toContain(`${stockholm} to leave p1, where it is overdrawn. Set its debit cap to 0`);
-  await swarms.govern("hub", { kind: "relimit", institution: stockholm, currency: "EUR", debitCap: "0.00" });
-  await link(0, "move", ...move, ...signed);
-  await eventually(async () => expect(await account()).toMatchObject({ balance: "-5.00", available: "0.00" }));
+  await link(0, "move", stockholm, "--to", "p2", "--reject-waiting", ...signed);
+  const overdrawn = { balance: "-5.00", inTransit: "0.00", available: "0.00" };
+  await eventually(async () => expect(await account()).toMatchObject(overdrawn));
 });

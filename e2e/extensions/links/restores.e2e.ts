@@ -56,16 +56,12 @@ async function loseAndRestore(chain: string, next: string) {
 
 const audit = async (expected: number) => linkAuditSchema.parse(JSON.parse(await link(expected, "audit", "--json")));
 
-/** Expects that the audit and the banks' feeds list exactly what a restore has undone. */
+/** Expects that the audit lists the restore with nothing left to debit, and the banks' feeds exactly what it has undone. */
 async function expectListed(chain: string, { undone, height }: Awaited<ReturnType<typeof loseAndRestore>>) {
-  const owed = Array.from(
-    Map.groupBy(undone, ({ to }) => to),
-    ([bic, payments]) => `${chain} owed ${bic} ${payments.reduce((sum, { cents }) => sum + cents, 0)}`,
-  );
   const listed = await eventually(async () => {
-    const found = await audit(1);
-    const flows = found.flows.map(({ from, state, bic, amount }) => `${from} ${state} ${bic} ${amount}`);
-    expect(flows.sort()).toEqual(owed.sort());
+    // The hub's checkpoint lacks the move's second step.
+    const found = await audit(chain === "hub" ? 1 : 0);
+    expect(found).toMatchObject({ flows: [], debts: [], recovery: [] });
     return found;
   }, 20_000);
   expect(listed.restores).toContainEqual(expect.objectContaining({ name: chain, height }));

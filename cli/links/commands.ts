@@ -59,7 +59,7 @@ export function addLinkCommands({ command, onCluster, inCluster }: CommandBuilde
   );
   onHub(
     "audit",
-    "List what restores lost, and what is in transit, withheld or owed. Fails unless all is square.",
+    "List what restores lost, debts, and what is in transit, withheld or owed. Fails unless all is square.",
   ).action((hub: string, options: ClusterCommandOptions) =>
     inCluster(options, async (cluster, output) => (await import("./reports.ts")).auditLinks(cluster, hub, output)),
   );

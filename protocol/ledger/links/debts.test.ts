@@ -183,6 +183,19 @@ describe("an overdraft", () => {
     expect(finish(0, "q")).toBe("");
     expect(balances()).toEqual([remedy === "funding" ? {} : { q: -30 }, { p: 230 }]);
   });
+
+  test("that the hub cannot explain is repaid by funding that overtakes the old home's report", () => {
+    const { linked, pay, finish, fund, euro, renew, balances } = start("p", "p");
+    const restore = linked.checkpoint("hub");
+    fund(0, 30);
+    pay("p", 0, 1, 130);
+    restore();
+    renew();
+    linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "q", moving: true });
+    linked.govern("hub", { kind: "fund", ...euro(0), amount: 30, reference: newReference() });
+    linked.relayAll();
+    expect([finish(0, "q"), ...balances()]).toEqual(["", {}, { p: 230 }]);
+  });
 });
 
 describe("a hostile shard", () => {
@@ -213,13 +226,10 @@ describe("a hostile shard", () => {
     pay("p", 0, 1, 30);
     linked.relayAll();
     linked.checkpoint("p")();
-    linked.relay("hub", "q");
-    linked.govern("p", { kind: "set-link", name: "p", peer: linked.peer("hub") });
-    Object.assign(linked.ledger("p").state.links!.all[0]!, { recovering: undefined });
-    forge("p", 1, 0, 1e6);
     linked.relink("p");
-    linked.relayAll();
-    expect(linked.balance("q", 1)).toBe(100);
+    linked.relay("hub", "p");
+    forge("p", 1, 0, 1e6);
+    expect([linked.balance("q", 1), linked.ledger("hub").state.links!.all[0]!.withheld]).toEqual([100, true]);
   });
 
   test("gets no bank by claiming a lost move, and its own restore ends the claim", () => {

@@ -1,7 +1,7 @@
 /** Moves money and debts between accounts and the running totals of links. Amounts are minor units. */
 import { type Accounts, maxBalance } from "../state/accounts/accounts.ts";
 import { currencyByNumber } from "../state/accounts/currencies.ts";
-import { homeOf, isLeaving, nameOf } from "../state/links/homes.ts";
+import { homeOf, isLeaving, isMoving, nameOf } from "../state/links/homes.ts";
 import type { Link, Outbox } from "../state/links/state.ts";
 import { decodeTotals, encodeTotals, unwrapTotal } from "../state/links/totals.ts";
 import type { Sweep } from "../trees/chain-receipts.ts";
@@ -127,6 +127,15 @@ const everSent = (total: bigint): number => (total < -maxBalance ? maxBalance : 
 
 const unlessEmpty = <T extends object>(record: T) => (Object.keys(record).length > 0 ? record : undefined);
 
+/** The hub keeps a moving bank's money until its old home has reported what it owes there, and that is booked. */
+function mayOweOldHome({ links, institutions }: LinkedState, account: number, index: number): boolean {
+  const bank = institutions[index]!;
+  const link = isMoving(bank) ? links.all.find(({ name }) => isLeaving(bank, name)) : undefined;
+  return (
+    link !== undefined && (link.departures?.[index]?.moves !== bank.moves || link.disputed?.[account] !== undefined)
+  );
+}
+
 /**
  * Sweeps the free money, overdrafts and debts of banks that pay elsewhere towards their homes: from a shard always through
  * the hub.
@@ -137,13 +146,12 @@ export function sweep(book: SweepBook, state: LinkedState): Link[] {
   const byLink = new Map(all.map(({ name }) => [name, [] as number[]]));
   // A shard with an old directory may take an arriving bank for a stranger, and the hub would refuse its debt.
   const keepsDebts = shard && all[0]!.recovering;
-  const disputes = all.filter(({ disputed }) => disputed);
   for (let account = 0; account < count; account++) {
     const bank = state.institutions[columns.institution[account]!]!;
     const free = book.freeOf(account);
     if (free === 0 || homeOf(bank) === nameOf(state)) continue;
-    const repays = disputes.some(({ name, disputed }) => account in disputed! && isLeaving(bank, name));
-    if (!(free < 0 ? keepsDebts : repays)) byLink.get(shard ?? homeOf(bank))?.push(account);
+    if (!(free < 0 ? keepsDebts : !shard && mayOweOldHome(state, account, columns.institution[account]!)))
+      byLink.get(shard ?? homeOf(bank))?.push(account);
   }
   return all.map((link) => {
     const swept = byLink.get(link.name)!;

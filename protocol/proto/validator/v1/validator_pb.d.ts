@@ -2182,6 +2182,7 @@ export declare type GetDirectoryResponse = Message<"validator.v1.GetDirectoryRes
 
   /**
    * True while a shard takes no payments, because it has not heard from its hub since its restore, or for too long.
+   * Also true at a restored hub, until its shards have answered.
    *
    * @generated from field: bool awaits_hub = 14;
    */
@@ -2832,7 +2833,7 @@ export declare type AccountState = Message<"validator.v1.AccountState"> & {
   held: bigint;
 
   /**
-   * Balance plus debit cap minus held.
+   * Balance plus debit cap minus held; 0 if a debt on a linked chain makes that negative.
    *
    * @generated from field: uint64 available = 9;
    */

@@ -170,6 +170,27 @@ describe("an overdraft", () => {
     }
   });
 
+  test("is not forgiven by a restored former home that has yet to learn of the move", () => {
+    const { linked, pay, move, cap } = start("p", "p");
+    cap(0, 50);
+    pay("p", 0, 1, 150);
+    const restore = linked.checkpoint("p");
+    move(0, "q");
+    restore();
+    linked.relink("p");
+    expect(linked.relay("p", "hub")).toBe("packet-stale");
+    linked.relay("hub", "q");
+    expect(pay("q", 0, 1, 1)).toBe("insufficient-funds");
+  });
+
+  test("cannot be withdrawn at the hub by a bank that may still pay elsewhere", () => {
+    const { linked, cap, euro } = start("p", "p");
+    cap(0, 50);
+    linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "hub", moving: true });
+    const withdrawal = { kind: "withdraw", ...euro(0), amount: 50, reference: newReference() } as const;
+    expect(linked.govern("hub", withdrawal)).toMatch(/is moving/);
+  });
+
   test.each(["funding", "a higher cap"])("that the hub cannot explain keeps the move open, until %s", (remedy) => {
     const { linked, pay, begin, finish, fund, cap, renew, balances } = start("p", "p");
     const restore = linked.checkpoint("hub");
@@ -247,6 +268,19 @@ describe("a hostile shard", () => {
 });
 
 describe("a restored hub", () => {
+  test("leaves a bank what it was paid by a shard that has not answered yet", () => {
+    const { linked, pay, renew, balances } = start("p", "q");
+    const restore = linked.checkpoint("hub");
+    pay("p", 0, 1, 30);
+    linked.relayAll();
+    restore();
+    linked.relink("q");
+    linked.relay("hub", "q");
+    expect(pay("q", 1, 0, 130)).toBe("settled");
+    renew();
+    expect(balances()).toEqual([{ p: 200 }, {}]);
+  });
+
   test("lets no bank pay, withdraw or move until every shard has answered, or governors give one up", () => {
     const { linked, pay, euro } = start("hub", "q");
     linked.checkpoint("hub")();

@@ -6,7 +6,7 @@ import { followGovernance } from "../payments/pending/execution.ts";
 import { refuse, type SignatureChecks } from "../proofs/validator-set-handover.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
-import { isMoving, nameOf, recentHomeOf } from "../state/links/homes.ts";
+import { isMoving, nameOf, paysOn, recentHomeOf } from "../state/links/homes.ts";
 import { type Departures, findLink, type Link, type Outbox, withLink } from "../state/links/state.ts";
 import { sweepIntervalMs } from "../state/links/timing.ts";
 import { decodeTotals, encodeTotals } from "../state/links/totals.ts";
@@ -101,7 +101,7 @@ export class LinkExecution {
     if (!isLinked(first)) return { state: first, sweeps: [] };
     let state = packets.reduce((next, packet) => this.adopt(next, packet, header.time), first);
     const book = new SweepBook(state, this.accounts);
-    for (const packet of packets) state = this.credit(state, packet, book);
+    for (const packet of packets) state = this.credit(first, state, packet, book);
     if (!state.links.shard) state = this.publishDirectory(state, isGoverned);
     // A change of homes leaves together with the money that it sends after a bank.
     const isUrgent = isGoverned || state.institutions !== first.institutions;
@@ -125,12 +125,17 @@ export class LinkExecution {
     return { ...state, links: { ...state.links, all, pages: directory.held, awaitsHub, shared, directoryAt } };
   }
 
-  private credit(state: LinkedState, { link, outbox, directory }: TakenPacket, book: SweepBook): LinkedState {
+  private credit(before: LinkedState, state: LinkedState, { link, outbox, directory }: TakenPacket, book: SweepBook): LinkedState {
     // The block's governance may have renewed the link.
     const now = findLink(state.links, link.name)!;
     const peer = now.peer.time > link.peer.time ? now.peer : link.peer;
+    const stays = (account: number) =>
+      [before, state].every((each) => {
+        const bank = each.institutions[this.accounts.columns.institution[account]!];
+        return bank !== undefined && paysOn(each, bank);
+      });
     const booked = directory
-      ? followHub(book, now, outbox, directory.isWhole)
+      ? followHub(book, now, outbox, directory.isWhole, stays)
       : { ...followShard(book, state, now, outbox), ahead: now.recovering && outbox.ahead };
     const read = { ...hear(booked, outbox), peer, height: link.height, time: link.time, departures: outbox.departures };
     return { ...state, links: withLink(state.links, read) };

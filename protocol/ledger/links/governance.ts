@@ -173,6 +173,8 @@ export function checkWithLinks(state: ChainState, action: Action): string {
   if (action.kind !== "withdraw" && action.kind !== "relimit") return "";
   if (action.kind === "withdraw" && state.links?.awaitsShards) return checkRecovered(state);
   const owner = state.institutions[findInstitution(state, action.institution)];
+  // Its old home may still let it use the same debit cap.
+  if (action.kind === "withdraw" && owner && isMoving(owner)) return `${owner.bic} is moving: finish that move first`;
   if (!owner || homeOf(owner) === nameOf(state)) return "";
   if (action.kind === "withdraw")
     return `${owner.bic} has its money in ${homeOf(owner)}: it has to pay an account whose home is the hub first`;

@@ -61,7 +61,10 @@ export function judgePacket(receiver: Receiver, message: PaymentMessage): Packet
 function judgeAccounts({ state, roster }: Receiver, { outbox, pages }: Packet, taken: TakenPacket): PacketVerdict {
   if (pages.length > 0 || outbox.directory) return refuse("it is from a hub, and so is this chain");
   const conflict = roster.check(state, outbox);
-  return conflict ? refuse(conflict) : taken;
+  if (conflict) return refuse(conflict);
+  // Before that, the shard's totals may lack debts that it will find, and its departures would let banks shed them.
+  const isEarly = taken.link.recovering && !outbox.ahead;
+  return isEarly ? stale("the shard has to read this hub's directory first") : taken;
 }
 
 /** A relayer cannot leave pages out, or it could keep a suspension away while the link looked fresh. */

@@ -61,12 +61,14 @@ function listDue(outbox: Outbox, received: BigInt64Array): Sweep[] {
 /**
  * Books the hub's totals at a shard, whether they rose or fell. Without the whole directory an index may name another
  * account than the hub means, so rises wait. Falls do not, because a bank must not start in its new home without its debt.
+ * `stays`: whether the account's bank paid here before this packet, and still does.
  */
-export function followHub(book: SweepBook, link: Link, outbox: Outbox, isWhole: boolean): Link {
+export function followHub(book: SweepBook, link: Link, outbox: Outbox, isWhole: boolean, stays: (account: number) => boolean): Link {
   const received = decodeTotals(link.received, book.accounts.count);
   let withheld: true | undefined;
   for (const [account, due] of listDue(outbox, received)) {
-    if (due > 0 && !isWhole) continue;
+    // A restored hub's totals are too low until it has heard every shard, and a bank must not be short meanwhile.
+    if (due > 0 ? !isWhole : !outbox.heard && stays(account)) continue;
     const amount = book.book(account, due);
     received[account]! += BigInt(amount);
     if (amount !== due) withheld = true;

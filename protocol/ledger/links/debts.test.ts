@@ -183,6 +183,18 @@ describe("an overdraft", () => {
     expect(pay("q", 0, 1, 1)).toBe("insufficient-funds");
   });
 
+  test("is not forgiven by a restored hub that has lost its move", () => {
+    const { linked, pay, begin, move, cap, renew } = start("p", "p");
+    cap(0, 50);
+    pay("p", 0, 1, 150);
+    const restore = linked.checkpoint("hub");
+    move(0, "q");
+    restore();
+    renew();
+    expect(linked.balance("q", 0)).toBe(-50);
+    expect([begin(0, "q"), linked.balance("q", 0)]).toEqual(["", -50]);
+  });
+
   test("cannot be withdrawn at the hub by a bank that may still pay elsewhere", () => {
     const { linked, cap, euro } = start("p", "p");
     cap(0, 50);

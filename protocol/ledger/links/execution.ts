@@ -6,7 +6,7 @@ import { followGovernance } from "../payments/pending/execution.ts";
 import { refuse, type SignatureChecks } from "../proofs/validator-set-handover.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
-import { isMoving, nameOf, paysOn, recentHomeOf } from "../state/links/homes.ts";
+import { isMoving, nameOf, recentHomeOf } from "../state/links/homes.ts";
 import { type Departures, findLink, type Link, type Outbox, withLink } from "../state/links/state.ts";
 import { sweepIntervalMs } from "../state/links/timing.ts";
 import { decodeTotals, encodeTotals } from "../state/links/totals.ts";
@@ -125,17 +125,17 @@ export class LinkExecution {
     return { ...state, links: { ...state.links, all, pages: directory.held, awaitsHub, shared, directoryAt } };
   }
 
-  private credit(before: LinkedState, state: LinkedState, { link, outbox, directory }: TakenPacket, book: SweepBook): LinkedState {
+  private credit(
+    before: LinkedState,
+    state: LinkedState,
+    { link, outbox, directory }: TakenPacket,
+    book: SweepBook,
+  ): LinkedState {
     // The block's governance may have renewed the link.
     const now = findLink(state.links, link.name)!;
     const peer = now.peer.time > link.peer.time ? now.peer : link.peer;
-    const stays = (account: number) =>
-      [before, state].every((each) => {
-        const bank = each.institutions[this.accounts.columns.institution[account]!];
-        return bank !== undefined && paysOn(each, bank);
-      });
     const booked = directory
-      ? followHub(book, now, outbox, directory.isWhole, stays)
+      ? followHub(book, before, state, outbox)
       : { ...followShard(book, state, now, outbox), ahead: now.recovering && outbox.ahead };
     const read = { ...hear(booked, outbox), peer, height: link.height, time: link.time, departures: outbox.departures };
     return { ...state, links: withLink(state.links, read) };

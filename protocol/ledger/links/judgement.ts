@@ -62,8 +62,9 @@ function judgeAccounts({ state, roster }: Receiver, { outbox, pages }: Packet, t
   if (pages.length > 0 || outbox.directory) return refuse("it is from a hub, and so is this chain");
   const conflict = roster.check(state, outbox);
   if (conflict) return refuse(conflict);
-  // Before that, the shard's totals may lack debts that it will find, and its departures would let banks shed them.
-  const isEarly = taken.link.recovering && !outbox.ahead;
+  const isKnown = findLink(state.links, outbox.name)!.time > 0;
+  // After a restore, the shard's totals may lack debts that the directory will reveal, and its departures would let banks shed them.
+  const isEarly = taken.link.recovering && !outbox.ahead && (state.links.awaitsShards || isKnown);
   return isEarly ? stale("the shard has to read this hub's directory first") : taken;
 }
 

@@ -55,7 +55,7 @@ export function endRecoveries(state: LinkedState): LinkedState {
 export const reportRecovery = ({ shard, awaitsShards }: Links, { recovering, ahead = {} }: Link) =>
   shard
     ? { ahead: recovering ? undefined : ahead }
-    : { heard: recovering || awaitsShards ? undefined : (true as const) };
+    : { heard: recovering || awaitsShards ? undefined : (true as const), unsure: awaitsShards };
 
 /** Returns why a restored hub cannot yet tell where banks pay; "" if it can. */
 export function checkRecovered({ links }: ChainState): string {

@@ -1,7 +1,7 @@
 /** Moves money and debts between accounts and the running totals of links. Amounts are minor units. */
 import { type Accounts, maxBalance } from "../state/accounts/accounts.ts";
 import { currencyByNumber } from "../state/accounts/currencies.ts";
-import { homeOf, isLeaving, isMoving, nameOf } from "../state/links/homes.ts";
+import { homeOf, isLeaving, isMoving, nameOf, paysOn } from "../state/links/homes.ts";
 import type { Link, Outbox } from "../state/links/state.ts";
 import { decodeTotals, encodeTotals, unwrapTotal } from "../state/links/totals.ts";
 import type { Sweep } from "../trees/chain-receipts.ts";
@@ -58,17 +58,20 @@ function listDue(outbox: Outbox, received: BigInt64Array): Sweep[] {
   return due;
 }
 
-/**
- * Books the hub's totals at a shard, whether they rose or fell. Without the whole directory an index may name another
- * account than the hub means, so rises wait. Falls do not, because a bank must not start in its new home without its debt.
- * `stays`: whether the account's bank paid here before this packet, and still does.
- */
-export function followHub(book: SweepBook, link: Link, outbox: Outbox, isWhole: boolean, stays: (account: number) => boolean): Link {
+/** Books the hub's totals at a shard, whether they rose or fell. `before`: the shard's state without this packet. */
+export function followHub(book: SweepBook, before: LinkedState, state: LinkedState, outbox: Outbox): Link {
+  const link = state.links.all[0]!;
   const received = decodeTotals(link.received, book.accounts.count);
   let withheld: true | undefined;
   for (const [account, due] of listDue(outbox, received)) {
-    // A restored hub's totals are too low until it has heard every shard, and a bank must not be short meanwhile.
-    if (due > 0 ? !isWhole : !outbox.heard && stays(account)) continue;
+    const bank = book.accounts.columns.institution[account]!;
+    const paysIn = (chain: LinkedState) => bank < chain.institutions.length && paysOn(chain, chain.institutions[bank]!);
+    // Without the whole directory, an index may name another account than the hub means.
+    if (due > 0 && link.recovering) continue;
+    // A restored hub's rise may be a debt that it has lost, and will get again once it has the bank's move.
+    if (due > 0 && paysIn(state) && (outbox.unsure || link.ahead?.[bank])) continue;
+    // Its fall may be money that it will get again. But a bank must not start in its new home without its debt.
+    if (due < 0 && outbox.unsure && paysIn(before) && paysIn(state)) continue;
     const amount = book.book(account, due);
     received[account]! += BigInt(amount);
     if (amount !== due) withheld = true;

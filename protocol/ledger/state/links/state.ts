@@ -84,6 +84,8 @@ export const outboxSchema = z.strictObject({
   ahead: lostMoves.optional(),
   /** From the hub: its directory has every bank's newest home, and its totals what the receiver's restore undid. */
   heard: z.literal(true).optional(),
+  /** From a restored hub that awaits its shards: its totals may lack money and debts that they will send again. */
+  unsure: z.literal(true).optional(),
 });
 export type Outbox = z.output<typeof outboxSchema>;
 
@@ -174,7 +176,7 @@ export const linksOfShard = ({ name, hub }: Shard): Links => ({
 export function restoredLinks(links: Links): Links {
   const all = links.all.map((link): Link => {
     if (link.retired) return link;
-    const outbox = { ...link.outbox, ahead: undefined, heard: undefined };
+    const outbox = { ...link.outbox, ahead: undefined, heard: undefined, unsure: links.shard ? undefined : (true as const) };
     const atHub = !links.shard && ({ unheard: true, lost: undefined, ahead: undefined } as const);
     return { ...link, ...atHub, recovering: true, outbox };
   });

@@ -119,7 +119,12 @@ describe("a restored hub", () => {
     linked.relay("hub", "r");
     restore();
     for (const name of linked.shards) linked.relink(name);
-    for (const name of ["p", "q"]) for (const [from, to] of [["hub", name], [name, "hub"]]) linked.relay(from!, to!);
+    for (const name of ["p", "q"])
+      for (const [from, to] of [
+        ["hub", name],
+        [name, "hub"],
+      ])
+        linked.relay(from!, to!);
     expect(linked.govern("hub", open("reserves"))).toMatch(/r has not said yet/);
     linked.relayAll();
     expect(atHub(linked, open("reserves"), open("reserve"))).toEqual([expect.stringMatching(/^r has an account/), ""]);

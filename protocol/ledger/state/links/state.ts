@@ -176,7 +176,12 @@ export const linksOfShard = ({ name, hub }: Shard): Links => ({
 export function restoredLinks(links: Links): Links {
   const all = links.all.map((link): Link => {
     if (link.retired) return link;
-    const outbox = { ...link.outbox, ahead: undefined, heard: undefined, unsure: links.shard ? undefined : (true as const) };
+    const outbox = {
+      ...link.outbox,
+      ahead: undefined,
+      heard: undefined,
+      unsure: links.shard ? undefined : (true as const),
+    };
     const atHub = !links.shard && ({ unheard: true, lost: undefined, ahead: undefined } as const);
     return { ...link, ...atHub, recovering: true, outbox };
   });

@@ -72,7 +72,12 @@ function swarmWithEverything() {
     podTemplate,
     exposure: { type: "NodePort" },
     rollout: { strategy: "BlueGreen" },
-    gateway: { netting: {}, podTemplate },
+    gateway: {
+      netting: {},
+      podTemplate,
+      groups: [{ name: "own" }],
+      institutions: [{ bic: institutions[0].bic, group: "own" }],
+    },
     archive: { destination: { pvc: {} }, podTemplate },
     checkpoints: { everyBlocks: 1_000, destination: { pvc: {} }, podTemplate },
   };

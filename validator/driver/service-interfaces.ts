@@ -552,7 +552,7 @@ export type SubmitResult =
       /** Height of the block that has already executed it; absent if none has. */
       readonly height?: Height;
     }
-  /** The message can never be accepted as it is. Carries an ISO external status reason code and a sentence. */
+  /** Only after `AM04` can the same message be accepted later. Carries an ISO external status reason code and a sentence. */
   | { readonly kind: "refused"; readonly code: string; readonly reason: string }
   | Overloaded
   /** This validator cannot accept now (learner, quarantined, disk, too few members reached, the zone cannot sign). */

@@ -150,4 +150,10 @@ export const ledgerMutants: readonly Mutant[] = [
     ],
     test: { file: "validator/driver/retired-keys.test.ts", title: "is not refreshed by today's" },
   },
+  {
+    name: "uncovered file judged by its first payment",
+    breaks: "a file that asks for it is passed over if any of its payments is not covered",
+    edits: [{ file: "protocol/ledger/payments/cover.ts", search: "at, atomic, before)", replace: "at, atomic)" }],
+    test: { file: "protocol/ledger/payments/cover.test.ts", title: "is passed over as a whole" },
+  },
 ];

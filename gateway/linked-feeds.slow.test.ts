@@ -294,6 +294,7 @@ test("a webhook sees a shard's restore in that part of the cursor, and the feed 
   await restore();
   await it.swarm.govern({ kind: "set-link", name: "p1", peer: it.swarm.chain("p1").validator.peer });
   await it.swarm.relay("hub", "p1");
+  await it.swarm.relayAll();
   await it.restartPayee({ webhook: it.gateway.config.institutions.at(-1)!.webhook });
   await pay("p1", 1);
   await until(() => uetrs().length === 2);

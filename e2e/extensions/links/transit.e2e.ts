@@ -58,6 +58,8 @@ scenario("a prompt return waits for its money, and a bank's funds need only its 
   expect(list).toMatchObject({ silentChains: ["hub"], accounts: [{ available: "95.00" }] });
   expect(list.accounts[0]).not.toHaveProperty("balance");
   expect(await bank(frankfurt).at(0).get("/pending")).toMatchObject({ payments: [], silentChains: ["hub"] });
+  const { stdout, stderr } = await swarms.hub.cli("balance", frankfurt, "--swarm", "hub");
+  expect(stdout, stderr).toMatch(/^EUR +unknown .* 95\.00 .*no answer from hub/ms);
   expect(await conclude(toStockholm(100), 0)).toBe("ACSC");
 
   await Promise.all(swarms.hub.validators().map((pod) => pod.release()));

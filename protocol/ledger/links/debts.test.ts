@@ -265,6 +265,35 @@ describe("a hostile shard", () => {
     expect([linked.balance("q", 1), linked.ledger("hub").state.links!.all[0]!.withheld]).toEqual([100, true]);
   });
 
+  test("takes nothing back when governors only renew the keys of its chain", () => {
+    const { linked, pay, forge } = start("p", "q");
+    pay("p", 0, 1, 30);
+    linked.relayAll();
+    // The hub trusts none of the shard's present keys, as after a rotation that it has missed.
+    Object.assign(linked.ledger("hub").state.links!.all[0]!, {
+      peer: { ...linked.peer("p"), members: linked.peer("q").members },
+    });
+    linked.relink("p");
+    forge("p", 1, 0, 30);
+    expect([linked.balance("q", 1), linked.ledger("hub").state.links!.all[0]!.withheld]).toEqual([130, true]);
+  });
+
+  test.each([
+    ["a move that the hub has lost", "hub"],
+    ["an ordinary move", "p"],
+  ])("cannot pose as the old home in %s", (_, restored) => {
+    const { linked, begin, move, renew, forge, balances } = start("p", "q");
+    const restore = linked.checkpoint(restored);
+    if (restored === "hub") move(1, "hub");
+    restore();
+    const formerHomes = [{ name: "p", leftAt: linked.now, height: 1 }];
+    Object.assign(linked.ledger("p").state.institutions[1]!, { home: "hub", moves: 99, formerHomes });
+    renew();
+    expect(begin(1, "hub")).toEqual(restored === "hub" ? "" : expect.stringMatching(/only p reports/));
+    forge("p", 1, 0, 100);
+    expect(balances()[1]).toEqual({ [restored === "hub" ? "hub" : "q"]: 100 });
+  });
+
   test("gets no bank by claiming a lost move, and its own restore ends the claim", () => {
     const { linked, pay, renew, balances } = start("hub", "q");
     const honest = linked.checkpoint("p");

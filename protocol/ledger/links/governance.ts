@@ -10,7 +10,6 @@ import { hubName } from "../state/links/peer.ts";
 import {
   findLink,
   type Link,
-  type LostMove,
   maxLinkedAccounts,
   maxLinkedInstitutions,
   maxLinkedParties,
@@ -23,7 +22,7 @@ import {
 import { findInstitution } from "../state/lookup.ts";
 import { checkDirectory } from "./directory.ts";
 import { takeMovedShares } from "./moved-shares.ts";
-import { checkRecovered, lostMovesOf, recovered, recoveryWith } from "./recovery.ts";
+import { checkRecovered, chooseReport, lostMovesOf, type ReportedMove, recovered, recoveryWith } from "./recovery.ts";
 import { isUnused, retireLink } from "./retirement.ts";
 import { checkAdditions } from "./roster.ts";
 
@@ -57,6 +56,8 @@ function setLink(
   const keepsKey = old.peer.members.some(({ blsKey }) => peer.members.some((member) => member.blsKey === blsKey));
   const isKnown = old.peer.chainId === peer.chainId && keepsKey;
   const { height, departures } = isKnown ? old : newLink(name, peer);
+  // New keys alone are no restore, or a shard could take back all that it has paid by rotating them.
+  if (!links.shard && old.peer.chainId !== peer.chainId) old.undoes = true;
   const outbox = { ...old.outbox, to: peer.chainId };
   const recovery = assumeNothingLost && !links.shard ? recovered : !isKnown && recoveryWith(state);
   const link = { ...old, ...recovery, peer, height, departures, credit: { ...old.credit, ...credit }, outbox };
@@ -105,9 +106,14 @@ function leave(bank: InstitutionState, from: string, home: string, time: number)
 }
 
 /** Takes the first step of a move that a restore has lost. Governors choose among the reports, because a shard may lie. */
-function repeatMove(state: ChainState, bank: InstitutionState, lost: readonly LostMove[], home: string, time: number) {
-  const move = lost.find((each) => each.home === home && each.from !== home);
-  if (!move) return `has moved to ${lost[0]!.home}, as a shard reports: repeat that move first`;
+function repeatMove(state: ChainState, bank: InstitutionState, lost: ReportedMove[], home: string, time: number) {
+  const reports = lost.filter((each) => each.home === home && each.from !== home);
+  if (reports.length === 0) return `has moved to ${lost[0]!.home}, as a shard reports: repeat that move first`;
+  const move = chooseReport(state.links!, bank, reports);
+  if (!move) {
+    const { by, from } = reports[0]!;
+    return `has left ${from}, as only ${by} reports: await the other shards, or give up one that lies with assumeNothingLost`;
+  }
   if (!isHome(state, move.from)) return `has left ${move.from}, whose link has to be opened again`;
   // If several moves were lost, the hub's last home for the bank is a former one too.
   const before = homeOf(bank) === move.from ? bank : leave(bank, homeOf(bank), move.from, time);

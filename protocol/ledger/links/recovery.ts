@@ -34,12 +34,30 @@ export const recovered: Partial<Link> = { recovering: undefined, ahead: undefine
 export const listLostMoves = ({ ahead = {} }: Pick<Link, "ahead">, banks: readonly Home[]): [number, LostMove][] =>
   Object.entries(ahead).flatMap(([index, move]) => (move.moves > (banks[+index]?.moves ?? 0) ? [[+index, move]] : []));
 
+/** `by`: the shard that reports it. */
+export type ReportedMove = LostMove & { readonly by: string };
+
 /** Returns the lost moves of one bank, the newest first. */
-export const lostMovesOf = (links: Links | undefined, index: number, bank: Home): LostMove[] =>
+export const lostMovesOf = (links: Links | undefined, index: number, bank: Home): ReportedMove[] =>
   (links?.all ?? [])
-    .flatMap(({ ahead }) => ahead?.[index] ?? [])
+    .flatMap(({ name, ahead }) => (ahead?.[index] ? { ...ahead[index], by: name } : []))
     .filter(({ moves }) => moves > (bank.moves ?? 0))
     .sort((a, b) => b.moves - a.moves);
+
+/**
+ * Returns which of the reports that name one new home the hub believes; undefined if none. Governors vouch for that home
+ * alone, and a shard that passed for the old one could take the bank's money.
+ */
+export function chooseReport({ all, awaitsShards }: Links, bank: Home, reports: readonly ReportedMove[]) {
+  const next = (bank.moves ?? 0) + (isMoving(bank) ? 2 : 1);
+  const credible =
+    reports.find(({ by, home }) => by === home || by === homeOf(bank)) ??
+    reports.find(({ moves, from }) => moves === next && from === homeOf(bank));
+  if (credible) return credible;
+  // If several moves were lost, only the shards between the two ends may know of them.
+  const haveAllAnswered = awaitsShards && all.every(({ recovering, ahead }) => !recovering || ahead);
+  return haveAllAnswered && reports.every(({ from }) => from === reports[0]!.from) ? reports.at(-1) : undefined;
+}
 
 /** At the hub: ends the recovery of each link whose shard is known not to be ahead, and its own with the last. */
 export function endRecoveries(state: LinkedState): LinkedState {

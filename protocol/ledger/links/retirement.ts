@@ -13,8 +13,8 @@ export const isUnused = ({ name, received, outbox }: Link, banks: readonly Home[
   banks.every((bank) => homeOf(bank) !== name && !bank.formerHomes?.some((home) => home.name === name));
 
 /** Returns whether a restored hub has yet to hear from the link's shard, or to repeat what that shard has reported. */
-export const awaitsWord = (links: Links | undefined, { unheard, lost, recovering }: Link): boolean =>
-  Boolean(unheard || lost || (recovering && links?.awaitsShards));
+export const awaitsWord = (links: Links | undefined, { unheard, lost, recovering, ahead = {} }: Link): boolean =>
+  Boolean(unheard || lost || (recovering && links?.awaitsShards) || Object.keys(ahead).length > 0);
 
 /** `time`: the block's, ms. */
 export function retireLink(state: ChainState, { name, assumeNothingLost }: RetireLink, time: number): ActionResult {

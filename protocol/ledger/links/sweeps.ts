@@ -105,7 +105,7 @@ export function followShard(book: SweepBook, state: LinkedState, link: Link, out
   for (const [account, due] of dues.filter(([, amount]) => amount < 0)) {
     const bank = bankOf(account);
     // The first packet of a restored chain takes back what its lost blocks had sent.
-    const undone = link.height === 0 ? everSent(received[account]!) : 0;
+    const undone = link.undoes ? everSent(received[account]!) : 0;
     // The shard could have had this money anyway, because the bank is its own until the move ends.
     const repaid = isLeaving(bank, link.name) ? Math.max(0, book.freeOf(account)) : 0;
     const hasLeft = mayCharge(account) && bank.formerHomes?.some(({ name }) => name === link.name);
@@ -123,7 +123,7 @@ export function followShard(book: SweepBook, state: LinkedState, link: Link, out
     const currency = book.currencyOf(account);
     take(account, due, (given[currency] ?? 0) + (credit[currency] ?? 0));
   }
-  const bounds = { given, charged: unlessEmpty(charged), disputed: unlessEmpty(disputed) };
+  const bounds = { given, charged: unlessEmpty(charged), disputed: unlessEmpty(disputed), undoes: undefined };
   return { ...link, ...bounds, received: encodeTotals(received), withheld };
 }
 

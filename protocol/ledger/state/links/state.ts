@@ -108,6 +108,8 @@ const linkSchema = z.strictObject({
   charged: z.record(index, count).optional(),
   /** At the hub: accounts for which the shard reports a larger debt than that, each with its bank's index. */
   disputed: z.record(index, count).optional(),
+  /** At the hub: present from a `set-link` that names another chain until its first packet, whose totals may fall. */
+  undoes: z.literal(true).optional(),
   /** Present while a shard lacks the hub's whole directory, or the hub may lack moves that the shard knows. */
   recovering: z.literal(true).optional(),
   /** Those moves. The hub has them from the shard's report, and only while the link recovers. */

@@ -59,7 +59,7 @@ function setLink(
   // New keys alone are no restore, or a shard could take back all that it has paid by rotating them.
   if (!links.shard && old.peer.chainId !== peer.chainId) old.undoes = true;
   const outbox = { ...old.outbox, to: peer.chainId };
-  const recovery = assumeNothingLost && !links.shard ? recovered : !isKnown && recoveryWith(state);
+  const recovery = assumeNothingLost && !links.shard ? recovered : (!isKnown || mayHaveLost) && recoveryWith(state);
   const link = { ...old, ...recovery, peer, height, departures, credit: { ...old.credit, ...credit }, outbox };
   // The whole directory of another hub shows which moves it has lost.
   const next = withLink(isKnown ? links : { ...links, pages: undefined }, link);

@@ -10,6 +10,7 @@ import { closingDailyAt } from "../testing/calendars.ts";
 import { acceptingCrypto, governor, message } from "../testing/chain.ts";
 import { cardOf, keyOf, seatOf } from "../testing/consortium.ts";
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
+import { stepMove } from "../testing/linked-payments.ts";
 import { carriedFromRetired } from "./retirement.ts";
 
 let sent = 0;
@@ -368,5 +369,35 @@ describe("other actions", () => {
     atHub(linked, { kind: "set-duplicate-window", days: 3 });
     linked.relayAll();
     expect([share(0, large + 1), share(0, 1), share(1, 1)]).toEqual([expect.stringContaining("add up to"), "", ""]);
+  });
+});
+
+describe("a hub that is restored with only retired shards", () => {
+  /** Returns the chains once bank 0 has left p for the hub, and p has retired. */
+  function retired() {
+    const linked = new LinkedChains(["p"], banksAt(["p", "hub"], 100));
+    for (const step of ["begin", "finish"] as const) stepMove(linked, step, [0], "hub");
+    for (let half = 0; half < 2; half++) {
+      linked.now += 10 * dayMs;
+      linked.relayAll();
+    }
+    expect(atHub(linked, { kind: "retire-link", name: "p" })).toEqual([""]);
+    return linked;
+  }
+
+  test("waits for nobody", () => {
+    const linked = retired();
+    linked.checkpoint("hub")();
+    expect(pay(linked, "hub", 0, 1, 1)).toBe("settled");
+  });
+
+  test("hears of the moves into a shard whose reopening it has lost", () => {
+    const linked = retired();
+    const restore = linked.checkpoint("hub");
+    relinkAll(linked);
+    for (const step of ["begin", "finish"] as const) expect(stepMove(linked, step, [1], "p")).toBe("");
+    restore();
+    relinkAll(linked);
+    expect(linked.ledger("hub").state.links!.all[0]!.ahead).toEqual({ 1: { moves: 1, home: "p", from: "hub" } });
   });
 });

@@ -189,7 +189,7 @@ export function restoredLinks(links: Links): Links {
   });
   return links.shard
     ? { ...links, all, awaitsHub: true, pages: undefined, governors: undefined }
-    : { ...links, all, awaitsShards: true };
+    : { ...links, all, awaitsShards: openLinks(links).length > 0 || undefined };
 }
 
 /** Returns the links that are not retired. */

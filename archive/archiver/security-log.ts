@@ -6,11 +6,12 @@ import { type ObjectStore, writeAndVerify } from "../stores/object-store.ts";
 
 /**
  * Stores one batch of lines as an object that `zcat` reads. Its key has the archiver's time and the content's digest, so
- * no sender can replace an object, or file one under an earlier day. Rejects with `StoreError`.
+ * no sender can replace an object, or file one under an earlier day. `from` names a group of gateways as its
+ * certificate does, because the lines say whatever their sender likes. Rejects with `StoreError`.
  */
 export async function fileSecurityLines(
   store: ObjectStore,
-  from: "gateway" | "archiver",
+  from: "gateway" | `gateway-${string}` | "archiver",
   lines: string,
 ): Promise<void> {
   const bytes = await promisify(gzip)(lines);

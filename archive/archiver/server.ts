@@ -228,8 +228,8 @@ export async function startArchiveServer(config: ArchiverConfig, archive: Served
   const limits = rpcLimits.parse({});
   const keysOf = createKeyCache();
   const services = createReadServices(archive, keysOf);
-  const isKnown = (caller: Caller) =>
-    isKnownCaller(caller, [...operators, ...gateways, ...readers], services.directory);
+  const named = [...operators, ...gateways, ...readers];
+  const isKnown = (caller: Caller) => isKnownCaller(caller, named, services.directory);
   const calls = createMiddleware({
     metrics: noMetrics,
     log,
@@ -265,6 +265,7 @@ export async function startArchiveServer(config: ArchiverConfig, archive: Served
         return undefined;
       }
     },
+    hasRole: (caller) => mayOperate(caller, named) || groupOf(caller) !== undefined,
     gateways,
     maxRequestBytes: (method) => maxBytesByMethod[method] ?? 4 << 10,
     shed() {},
@@ -292,8 +293,10 @@ export async function startArchiveServer(config: ArchiverConfig, archive: Served
         SecurityLogService.method.fileSecurityLog,
         calls.unary(async ({ lines }, context) => {
           const caller = context.values.get(callerKey);
-          if (!mayOperate(caller, gateways) && !groupOf(caller)) throw forbidden("file a security log");
-          await fileSecurityLines(archive.securityLogs, "gateway", lines).catch((error: unknown) => {
+          const group = groupOf(caller);
+          if (!mayOperate(caller, gateways) && !group) throw forbidden("file a security log");
+          const from = group ? (`gateway-${group.name}` as const) : "gateway";
+          await fileSecurityLines(archive.securityLogs, from, lines).catch((error: unknown) => {
             throw error instanceof StoreError ? retryLater(Code.Unavailable, error.message, 1_000) : error;
           });
           return {};

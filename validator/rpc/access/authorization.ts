@@ -49,7 +49,10 @@ export const groupOf = (caller: Caller): SiteRights | undefined => (caller.kind 
 /** Returns the banks and methods of a caller that has only some: another site's client, or a group of gateways. */
 export const limitedRightsOf = (caller: Caller): SiteRights | undefined => groupOf(caller) ?? siteOf(caller);
 
-/** Names a caller in quotas and in the audit trail. All clients of another site are one party, and so are a bank's. */
+/**
+ * Names a caller in quotas and in the audit trail. All clients of a bank are one party. So are those of another site,
+ * apart from its groups of gateways.
+ */
 export function partyOf(caller: Caller): string {
   if (caller.kind === "local") return "local";
   return caller.site ? `site ${caller.site.name}` : caller.bank ? `bank ${caller.bank}` : caller.subject || "anonymous";

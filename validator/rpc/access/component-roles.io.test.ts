@@ -1,10 +1,18 @@
 /** What each component of a swarm may do at a validator, with the subjects and roles that the operator configures. */
+import { Readable } from "node:stream";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { afterAll, expect, test, vi } from "vitest";
 import { issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
 import { bankName } from "../../../protocol/gateway-groups.ts";
 import { allInstitutions } from "../services/settlement.ts";
-import { createClients, paymentBundle, paymentMessage, scriptedServices, startTlsServer } from "../testing/servers.ts";
+import {
+  createClients,
+  paymentBundle,
+  paymentMessage,
+  scriptedServices,
+  settledBlock,
+  startTlsServer,
+} from "../testing/servers.ts";
 
 const authority = await makeAuthority();
 const { services } = scriptedServices();
@@ -99,4 +107,20 @@ test("a group of gateways acts and reads only for the banks that its certificate
 test("a bank's name gives no right to a group of anything but gateways, nor to a certificate without a group", async () => {
   for (const subject of ["OU=group-north,CN=readers", "CN=other"])
     await expect((await asGroup(subject)).settlement.getAccounts({ institution: 0 })).rejects.toMatchObject(isDenied);
+});
+
+test("a group of gateways reads only the netting groups of its banks", async () => {
+  const netting = [0, 1].map((account) => ({ name: `of-${account}`, members: [{ account }] }));
+  const settled = { chainId: "00", sections: { netting } as never, height: 1, time: 1 };
+  vi.spyOn(services, "settledSections").mockReturnValueOnce(settled);
+  const { groups } = await (await asGroup("OU=group-north,CN=gateways")).settlement.getNetting({});
+  expect(JSON.parse(groups)).toEqual([netting[0]]);
+});
+
+test("a group's stream ends where a block would exceed what it may leave unread", async () => {
+  const { messages, ...head } = settledBlock(1);
+  const huge = { ...messages[0]!, entries: new Uint8Array(0), codes: new Uint8Array(0), payments: 2 ** 20 + 1 };
+  vi.spyOn(services, "settlements").mockReturnValueOnce(Readable.from([{ ...head, messages: [huge] }]));
+  const stream = (await asGroup("OU=group-north,CN=gateways")).settlement.watchSettlements({ fromHeight: 1n });
+  await expect(Array.fromAsync(stream)).rejects.toMatchObject({ code: Code.ResourceExhausted });
 });

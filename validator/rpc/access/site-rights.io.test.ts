@@ -14,6 +14,7 @@ import {
 } from "../../../lib/testing/certificates.ts";
 import { resolutionLength } from "../../../protocol/codec/payment-message.ts";
 import { readPending } from "../../../protocol/codec/pending-payment.ts";
+import { bankName } from "../../../protocol/gateway-groups.ts";
 import { type Site, subjectEntry } from "../../../protocol/ledger/state/membership/site.ts";
 import { AdminService, SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "../services/settlement.ts";
@@ -262,4 +263,37 @@ test("only the site of a payment's sender learns what the payment waits for", as
   }
   expect(await ranksAt(payer, 0)).toEqual([2, 7, 7]);
   expect(await ranksAt(third, 2)).toEqual([2, undefined, 0]);
+});
+
+/** Returns a client of a group of the gateways of the site `payer`, which serves BANK0 and BANK2. */
+async function serveGroups() {
+  const { presenting, sites, services } = await serve();
+  sites.mockReturnValue([siteOf("payer", ["BANK0", "BANK2"], der(payer))]);
+  const asGroup = async (name: string, ...bics: string[]) =>
+    presenting(await issueCertificate(payer, `C=DE, O=Bank A, OU=group-${name}, CN=gateway`, bics.map(bankName)));
+  return { asGroup, services };
+}
+
+test("another site's group acts for the banks that both its certificate and its site have, and does not govern", async () => {
+  const group = await (await serveGroups()).asGroup("north", "BANK0", "BANK1");
+  const outcomes = await Promise.all([0, 1, 2].map((institution) => outcomeOf(group.getAccounts({ institution }))));
+  expect(outcomes).toEqual(["ok", "PermissionDenied", "PermissionDenied"]);
+  expect(await outcomeOf(group.submit({ message: paymentBundle([0, 2]) }))).toBe("PermissionDenied");
+  expect(await outcomeOf(group.submitGovernance({ transaction: Uint8Array.of(1, 2) }))).toBe("PermissionDenied");
+});
+
+test("another site's groups have a quota each, and a new name gives no new quota", async () => {
+  const { asGroup } = await serveGroups();
+  const outcomes = [];
+  for (let i = 0; i < 5; i++) outcomes.push(await outcomeOf((await asGroup(`name${i}`, "BANK0")).watchStatus({})));
+  expect(outcomes).toEqual(["ok", "ok", "ResourceExhausted", "ResourceExhausted", "Unavailable"]);
+  expect(await outcomeOf((await asGroup("south", "BANK2")).watchStatus({}))).toBe("ok");
+});
+
+test("another site's group reads only the netting groups of its banks", async () => {
+  const { asGroup, services } = await serveGroups();
+  const sections = { netting: [{ name: "retail", members: [{ account: 0 }] }] } as never;
+  vi.spyOn(services, "settledSections").mockReturnValue({ chainId: "00", sections, height: 1, time: 1 });
+  const countFor = async (bic: string) => JSON.parse((await (await asGroup("some", bic)).getNetting({})).groups).length;
+  expect([await countFor("BANK0"), await countFor("BANK2")]).toEqual([1, 0]);
 });

@@ -8,8 +8,13 @@ import { readGroup } from "../../../protocol/gateway-groups.ts";
 import { type Site, type SubjectRole, subjectEntry } from "../../../protocol/ledger/state/membership/site.ts";
 
 export interface SiteRights {
-  /** Name of the group, or of the site; several joined by `+` if they publish the same authority and subject. */
+  /**
+   * Name of the own group, or of the site; several joined by `+` if they publish the same authority and subject. Another
+   * site's group adds its first bank, as in `paris for QSWADEFFXXX`.
+   */
   readonly name: string;
+  /** Whether the caller is a group of gateways, of this site or another. */
+  readonly isGroup: boolean;
   /** BICs of the institutions that the caller acts for. */
   readonly institutions: ReadonlySet<string>;
   /** The only methods that it may call. */
@@ -58,7 +63,7 @@ const groupMethods: ReadonlySet<string> = new Set([
 export function groupRightsOf(leaf: X509Certificate, gateways: readonly string[]): SiteRights | undefined {
   const group = readGroup(subjectOf(leaf), leaf.subjectAltName);
   if (!group || !gateways.includes(group.gateways)) return undefined;
-  return { name: group.name, institutions: group.bics, methods: groupMethods };
+  return { name: group.name, isGroup: true, institutions: group.bics, methods: groupMethods };
 }
 
 /** What each kind of another site's clients may call. Its seats call nothing here, so `server` is not among them. */
@@ -97,9 +102,16 @@ export function siteRightsOf(path: readonly X509Certificate[], sites: readonly S
   );
   if (grants.length === 0) return undefined;
   const bics = new Set(grants.flatMap((grant) => (grant.actsForInstitutions ? grant.site.institutions : [])));
+  const name = [...new Set(grants.map(({ site }) => site.name))].join("+");
+  const methods = new Set(grants.flatMap((grant) => grant.methods));
+  if (!group) return { name, isGroup: false, institutions: bics, methods };
+  const institutions = bics.intersection(group.bics);
+  // Quotas follow the name. A site can invent any number of groups, but only the chain gives it banks.
+  const [first] = [...institutions].sort();
   return {
-    name: [...new Set(grants.map(({ site }) => site.name))].join("+"),
-    institutions: group ? bics.intersection(group.bics) : bics,
-    methods: new Set(grants.flatMap(({ methods }) => methods)),
+    name: first ? `${name} for ${first}` : name,
+    isGroup: true,
+    institutions,
+    methods: methods.intersection(groupMethods),
   };
 }

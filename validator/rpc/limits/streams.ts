@@ -1,7 +1,7 @@
 /** Limits streaming calls, each of which holds a cursor and a stream, and their unread blocks. */
 import { Code } from "@connectrpc/connect";
 import type { SettledBlock } from "../../driver/service-interfaces.ts";
-import { type Caller, partyOf, siteOf } from "../access/authorization.ts";
+import { type Caller, groupOf, partyOf, siteOf } from "../access/authorization.ts";
 import { retryLater } from "../errors.ts";
 
 export interface Watchers {
@@ -20,12 +20,15 @@ const maxCertificateFraction = 1 / 4;
 const maxCallerStreams = 128;
 /** Maximum unread messages of one caller, including bundle entries: those of two of the largest blocks. */
 const maxUnreadMessages = 1 << 17;
+/** The same for a group of gateways. Up to 50 share its certificate, and some of them may be catching up. */
+const maxUnreadOfGroup = 1 << 20;
 
 /** Allows at most `limit` open streams. */
 export function createWatchers(limit: number): Watchers {
   const open = new Set<Caller>();
   const maxPerCertificate = Math.ceil(limit * maxCertificateFraction);
-  const unread = new Map<string, number>();
+  /** By party: the blocks that its streams wait with, and how many messages each has. */
+  const unread = new Map<string, Set<{ readonly content: object; readonly messages: number }>>();
   return {
     acquire: (caller) => {
       const own = [...open].filter((other) => caller.kind === "certificate" && partyOf(other) === partyOf(caller));
@@ -39,17 +42,20 @@ export function createWatchers(limit: number): Watchers {
       return () => void open.delete(slot);
     },
     async *read(caller, blocks) {
-      const subject = partyOf(caller);
+      const held = unread.getOrInsertComputed(partyOf(caller), () => new Set());
+      const isGroup = groupOf(caller) !== undefined;
       for await (const block of blocks) {
         const messages = block.messages.reduce((sum, { entries, payments }) => sum + (entries ? payments : 1), 0);
-        const before = unread.get(subject) ?? 0;
-        if (before + messages > maxUnreadMessages)
-          throw retryLater(Code.ResourceExhausted, "your watchers have not read the blocks that they got", 1_000);
-        unread.set(subject, before + messages);
+        // A group's gateways all get the newest block at once, which is in memory once and so counts once.
+        const own = { content: isGroup ? block.messages : {}, messages };
+        held.add(own);
         try {
+          const distinct = new Map(held.values().map((each) => [each.content, each.messages]));
+          if (distinct.values().reduce((sum, each) => sum + each, 0) > (isGroup ? maxUnreadOfGroup : maxUnreadMessages))
+            throw retryLater(Code.ResourceExhausted, "your watchers have not read the blocks that they got", 1_000);
           yield block;
         } finally {
-          unread.set(subject, (unread.get(subject) ?? 0) - messages);
+          held.delete(own);
         }
       }
     },

@@ -4,7 +4,7 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import type { NettingGroup } from "../../../protocol/netting/group.ts";
 import { SettlementService } from "../../../protocol/proto/validator/v1/validator_pb.js";
-import { type Caller, callerKey, limitedRightsOf, mayActFor, mayOperate } from "../access/authorization.ts";
+import { type Caller, callerKey, mayActFor, mayOperate, siteOf } from "../access/authorization.ts";
 import { retryLater } from "../errors.ts";
 import type { SettlementOptions } from "./settlement.ts";
 
@@ -19,7 +19,8 @@ export function routeNetting(router: ConnectRouter, options: Options): void {
 
   function mayRead(caller: Caller, { members }: NettingGroup): boolean {
     // Another site's validators hold the same state, and its agent needs a quorum of responses.
-    if (limitedRightsOf(caller) || mayOperate(caller, [...readers, ...agents, ...gateways, ...operators])) return true;
+    if (siteOf(caller)?.isGroup === false) return true;
+    if (mayOperate(caller, [...readers, ...agents, ...gateways, ...operators])) return true;
     const directory = services().directory();
     return mayActFor(
       caller,

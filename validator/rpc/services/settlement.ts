@@ -54,7 +54,6 @@ import {
   archiverZoneOf,
   callerKey,
   grantsOf,
-  groupOf,
   limitedRightsOf,
   mayActFor,
   mayOperate,
@@ -286,8 +285,8 @@ export function routeReads(router: ConnectRouter, options: ReadOptions): void {
       const release = options.watchers.acquire(caller);
       try {
         const blocks = services().settlements(safeNumber("from_height", fromHeight), context.signal, only);
-        // Up to 50 gateways of the swarm or of a group share one certificate, and all read the newest block at once.
-        for await (const block of isPrivileged || groupOf(caller) ? blocks : options.watchers.read(caller, blocks)) {
+        // Up to 50 gateways of the swarm share one certificate, and all read the newest block at once.
+        for await (const block of isPrivileged ? blocks : options.watchers.read(caller, blocks)) {
           if (!isAllowed()) throw forbidden("watch these settlements");
           yield settledBlockMessage(block, wanted());
         }

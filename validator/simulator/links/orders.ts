@@ -13,7 +13,7 @@ import { chainNames, dueStep, hasOpenMove, holdingsOn, listDisputed, route, shar
 
 /** By bank, each of which has one account with its own index. */
 export const firstHomes = ["p", "q", hubName, "p"];
-const firstCaps = [50, 0, 50, 0];
+const firstCaps = [50, 20, 50, 0];
 const opening = 100;
 /** Rounds of packets within which all must come to rest. */
 const maxRounds = 12;
@@ -28,7 +28,7 @@ export type Step =
   | { readonly kind: "step" | "move"; readonly bank: number; readonly home: string }
   /** Renews the link if it must. `delay` keeps the packet back until the next `late`. */
   | { readonly kind: "relay" | "delay"; readonly shard: string; readonly toHub: boolean }
-  /** Restores the chain to where it was before so many of the steps that changed it. */
+  /** Restores the chain to where it was before so many of the steps and packets that changed it. */
   | { readonly kind: "restore"; readonly chain: string; readonly back: number }
   /** The shard's own governors suspend or resume the bank. */
   | { readonly kind: "stop" | "resume"; readonly shard: string; readonly bank: number }
@@ -75,7 +75,7 @@ class Order {
     const { institutions, accounts } = banksAt(firstHomes, opening);
     const capped = accounts!.map((account, i) => ({ ...account, debitCap: firstCaps[i]! }));
     this.linked = new LinkedChains(shardNames, { institutions, accounts: capped });
-    this.save();
+    this.observe();
   }
 
   private stateOf = (name: string) => this.linked.ledger(name).state;
@@ -83,8 +83,8 @@ class Order {
 
   take(step: Step): Finding[] {
     this.play(step);
-    this.save();
-    return [...this.wrong, ...this.books.check(this.holdings()), ...(step.kind === "rest" ? this.checkRest() : [])];
+    this.observe();
+    return [...this.wrong, ...(step.kind === "rest" ? this.checkRest() : [])];
   }
 
   private play(step: Step): void {
@@ -146,7 +146,9 @@ class Order {
     }
   }
 
-  private save(): void {
+  /** Checks the chains, and takes checkpoints. That also happens after each packet within a step. */
+  private observe(): void {
+    this.wrong.push(...this.books.check(this.holdings()));
     for (const [name, saved] of this.checkpoints) saved.save(this.linked.ledger(name));
   }
 
@@ -248,6 +250,7 @@ class Order {
     // Like a relayer, it carries no outbox twice. That saves most of the time.
     if (this.carried.get(key) === outboxOf() && !this.stateOf(from).links!.unswept) return;
     if (this.linked.relay(from, to) === "packet-taken") this.carried.set(key, outboxOf());
+    this.observe();
   }
 
   private relayAll(): void {

@@ -27,7 +27,7 @@ const steps = [
   weighted(4, "resend", { bank }),
   weighted(3, "move", { bank, home: chain }),
   weighted(4, "step", { bank, home: chain }),
-  weighted(4, "restore", { chain, back: fc.nat(12) }),
+  weighted(4, "restore", { chain, back: fc.nat(16) }),
   weighted(1, "fund", { bank, amount }),
   weighted(1, "withdraw", { bank, amount }),
   weighted(2, "cap", { bank, amount }),
@@ -49,9 +49,20 @@ function recast(step: Step, cast: readonly number[]): Step {
   return "bank" in step ? { ...step, bank: cast[step.bank]! } : step;
 }
 
+/** Most orders begin with an overdraft or a move, or both, for later restores to undo. */
+const anyOpening = chain.chain((home) =>
+  fc.subarray<Step>([
+    { kind: "pay", bank: 1, to: 0, quarters: 2 },
+    { kind: "relay all" },
+    { kind: "pay", bank: 0, to: 1, quarters: 4 },
+    { kind: "move", bank: 0, home },
+  ]),
+);
+
 export const anyOrder: fc.Arbitrary<Step[]> = fc
   .tuple(
-    fc.array(anyStep, { maxLength: 50, size: "max" }),
+    anyOpening,
+    fc.array(anyStep, { maxLength: 40, size: "max" }),
     fc.shuffledSubarray([...firstHomes.keys()], { minLength: firstHomes.length }),
   )
-  .map(([order, cast]) => order.map((step) => recast(step, cast)));
+  .map(([opening, order, cast]) => [...opening, ...order].map((step) => recast(step, cast)));

@@ -107,6 +107,7 @@ interface Run {
 async function runChain(world: HostileWorld, run: Run): Promise<Violation | undefined> {
   const { swarm, scenario, history } = world;
   for (const node of swarm.nodes.keys()) if (node !== world.newcomer) await world.start(node);
+  for (const { open } of run.workloads) await open?.(world);
   for (const { prepare } of run.workloads) await prepare?.(world);
   if (scenario.aged) await ageChain(world);
   await runFaultPhase(world, run);

@@ -1,4 +1,5 @@
 /** Checks that no party can use up what the others need. */
+import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
 import { receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { bicOf, troubledBanks } from "../parties.ts";
 import { type History, listReceipts, type Violation } from "../run-history-types.ts";
@@ -19,12 +20,15 @@ export function checkStarvation({ facts, submitted }: History, boundMs: number):
 
 /**
  * A retry counts as an answer, so it needs a cause: only troubled banks flood, only netting members have a fence, and
- * bank 0 is always at home.
+ * bank 0 is always at home, unless days have made its shard's directory old.
  */
 export function checkRetries({ facts, submitted }: History): readonly Violation[] {
   const netting = new Set(
     facts.flatMap((fact) => (fact.kind === "netting-orders" ? fact.members.map(({ bic }) => bic) : [])),
   );
+  const isShard = facts.some((fact) => fact.kind === "linked" && fact.here !== hubName);
+  const oldFrom =
+    (isShard ? facts.find(({ kind }) => kind === "time-passed")?.at : undefined) ?? Number.POSITIVE_INFINITY;
   return facts.flatMap((fact) => {
     if (fact.kind !== "deferred") return [];
     const sent = submitted.get(fact.message);
@@ -32,7 +36,7 @@ export function checkRetries({ facts, submitted }: History): readonly Violation[
     const name = receiptOf(fact.code)?.name;
     const isGroundless =
       (name === "share-full" && !troubledBanks.includes(sent.institution)) ||
-      (name === "not-home" && sent.institution === 0) ||
+      (name === "not-home" && sent.institution === 0 && fact.at < oldFrom) ||
       (name === "fenced" && !netting.has(bicOf(sent.institution)));
     return isGroundless
       ? [{ rule: "no starvation", detail: `"${sent.id}" is ${name} without cause`, at: fact.at }]

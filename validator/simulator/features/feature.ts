@@ -22,6 +22,8 @@ type Step = (world: HostileWorld) => void | Promise<void>;
 
 /** The steps are in the order of a run. After a restore they all run again, in the new chain's world. */
 export interface Workload {
+  /** Runs first, until the chain takes payments. */
+  readonly open?: Step;
   /** Runs before the first fault. */
   readonly prepare?: Step;
   /** Runs in each round, when any member may be down. `round` is unique in the run. */

@@ -64,7 +64,7 @@ export const links: Feature = {
 
     return {
       happened,
-      async prepare(world) {
+      async open(world) {
         const lost = world.generation > 0 ? network : undefined;
         lost?.stop();
         recordLinked(world, lost?.world);

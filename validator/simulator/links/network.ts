@@ -49,6 +49,11 @@ export function connect(world: HostileWorld, carried: Uint8Array[]) {
     for (const bank of banks) {
       const step = dueStep(stateOf(hubName), bank);
       if (!step || (mood === "hostile" && dice.chance(0.5))) continue;
+      const { links, institutions } = stateOf(hubName);
+      const from = institutions[bank]!.formerHomes?.at(-1)?.name ?? hubName;
+      const hasLeft = (from === hubName ? links : findLink(links, from))?.departures?.[bank] !== undefined;
+      // A step that comes too early costs a block, so only few do.
+      if (!step.moving && !hasLeft && dice.chance(0.9)) continue;
       if (step.moving) recorder.record({ kind: "move", height: tip.height, bank, to: step.home });
       end(hubName).propose(`move ${bank}`, { kind: "set-home", bics: [bicOf(bank)], ...step });
     }

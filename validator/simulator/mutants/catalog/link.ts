@@ -5,6 +5,16 @@ const folder = "protocol/ledger/links";
 const file = "protocol/ledger/links/links.test.ts";
 const debts = "protocol/ledger/links/debts.test.ts";
 
+/** Returns a mutant that lets some order of moves and restores break the banks' books. */
+const foundInOrder = (name: string, title: string, source: string, search: string, replace: string): Mutant => ({
+  name: `links: ${name}`,
+  breaks: "banks can spend only what their books and caps allow",
+  edits: [{ file: source, search, replace }],
+  test: { file: "validator/simulator/links/orders.test.ts", title },
+});
+
+const sweeps = `${folder}/sweeps.ts`;
+
 export const linkMutants: readonly Mutant[] = [
   {
     name: "links: a restored shard pays at once",
@@ -66,4 +76,32 @@ export const linkMutants: readonly Mutant[] = [
     edits: [{ file: `${folder}/sweeps.ts`, search: "undone + repaid + overdraft)", replace: "-due)" }],
     test: { file: debts, title: "cannot take back what it has paid" },
   },
+  foundInOrder(
+    "the hub takes nothing back for a restored shard",
+    "the payer leaves its restored shard",
+    sweeps,
+    "link.height === 0 ? everSent(received[account]!) : 0",
+    "0",
+  ),
+  foundInOrder(
+    "a restored hub pays at once",
+    "the hub forgets that a bank has left it",
+    "protocol/ledger/state/links/timing.ts",
+    "links?.awaitsShards === true ||",
+    "",
+  ),
+  foundInOrder(
+    "a restored hub forgives an overdraft",
+    "the hub forgets an overdraft",
+    sweeps,
+    "(outbox.unsure || link.ahead?.[bank])",
+    "false",
+  ),
+  foundInOrder(
+    "a moving bank withdraws",
+    "a bank withdraws on its way",
+    `${folder}/governance.ts`,
+    "owner && isMoving(owner)",
+    "false",
+  ),
 ];

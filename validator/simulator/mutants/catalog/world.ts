@@ -73,15 +73,20 @@ export const worldMutants: readonly Mutant[] = [
     search: "!isWithdrawn(governance, id, key)",
     replace: "true",
   }),
-  foundBy("money arrives", "links,funding", 1, "links: each packet credits its totals again", {
+  foundBy("no money is made", "links,funding", 2, "links: each packet credits its totals again", {
     file: "protocol/ledger/links/sweeps.ts",
-    search: "received[account]! += BigInt(amount);",
-    replace: "",
+    search: "book.book(account, due);\n    received[account]! += BigInt(amount);",
+    replace: "book.book(account, due);",
   }),
-  foundBy("money arrives", "links,funding", 6, "links: a shard takes out what it likes", {
+  foundBy("no money is made", "links,funding", 6, "links: a shard takes out what it likes", {
     file: "protocol/ledger/links/sweeps.ts",
-    search: "Math.min(due, allowed, ",
-    replace: "Math.min(due, ",
+    search: "(given[currency] ?? 0) + (credit[currency] ?? 0));",
+    replace: "due);",
+  }),
+  foundBy("money arrives", "links,restore", 6, "links: a shard books no debt", {
+    file: "protocol/ledger/links/sweeps.ts",
+    search: "const amount = book.book(account, due);",
+    replace: "const amount = book.book(account, Math.max(0, due));",
   }),
   foundBy("pays at home", "links,funding", 1, "links: a bank pays on any chain", {
     file: "protocol/ledger/state/links/homes.ts",

@@ -9,8 +9,8 @@ import { consumesMessageId, isRetry, receiptTable } from "../../protocol/ledger/
 import type { ExecutedBlock } from "../../protocol/ledger/types.ts";
 import type { Chain } from "../driver/chain/open-ledger.ts";
 import type { DriverContext } from "../driver/options.ts";
-import type { Holding } from "./links/books.ts";
-import { holdingsOn } from "./links/views.ts";
+import type { Holding } from "./books/books.ts";
+import { holdingsOn } from "./books/views.ts";
 import { nodeOfSeat } from "./parties.ts";
 import type { Recorder } from "./run-history-recorder.ts";
 

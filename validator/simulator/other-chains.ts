@@ -8,8 +8,8 @@ import { hubName, type Peer, peerOf } from "../../protocol/ledger/state/links/pe
 import { findLink } from "../../protocol/ledger/state/links/state.ts";
 import { decisionOf, testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { createSignedChain, membersNamed, type SignedChain } from "../../protocol/ledger/testing/signed-chain.ts";
-import { Checkpoints } from "./links/checkpoints.ts";
-import { shardNames } from "./links/views.ts";
+import { Checkpoints } from "./books/checkpoints.ts";
+import { shardNames } from "./books/views.ts";
 import { accountNamed, banks, type Keyring, tradeAccountOf, tradeCap } from "./parties.ts";
 
 export interface Layout {

@@ -9,8 +9,8 @@ import type { Ballot, Block, Digest, SeatIndex } from "../../protocol/consensus/
 import type { Action, Authority } from "../../protocol/ledger/state/governance/action.ts";
 import type { ReceiptName } from "../../protocol/ledger/state/receipt-codes.ts";
 import type { NotificationKind } from "../../protocol/ledger/trees/notifications.ts";
+import type { Entry, Holding } from "./books/books.ts";
 import type { Electorate } from "./epoch-voting-power.ts";
-import type { Entry, Holding } from "./links/books.ts";
 import type { SimClockOptions } from "./ports/sim-clock.ts";
 
 /** Virtual time in which a healed world must do what it is asked, ms. */

@@ -1,7 +1,7 @@
 /** The log of a run, line by line, with a digest of all of it. Equal digests mean equal runs of a seed. */
 
 import { createHash } from "node:crypto";
-import { describeHoldings } from "./links/books.ts";
+import { describeHoldings } from "./books/books.ts";
 import { type Fact, type FactOf, shortHash } from "./run-history-types.ts";
 
 export interface Trace {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Holding } from "../links/books.ts";
+import type { Holding } from "../books/books.ts";
 import { checkLinks } from "./links.ts";
 import { type Event, history } from "./testing/histories.ts";
 

@@ -1,6 +1,6 @@
-/** Checks linked chains against the banks' own books (`links/books.ts`). */
+/** Checks linked chains against the banks' own books (`books/books.ts`). */
 import { isDeepStrictEqual } from "node:util";
-import { Books, type Entry, type Finding } from "../links/books.ts";
+import { Books, type Entry, type Finding } from "../books/books.ts";
 import { isTradeAccount, ownerOf } from "../parties.ts";
 import { type FactOf, type History, listReceipts, type Violation } from "../run-history-types.ts";
 import { listGovernedBookings } from "./governed-money.ts";

@@ -6,13 +6,13 @@
 
 import { homeOf, isMoving } from "../../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
+import type { Holding } from "../books/books.ts";
+import { chainNames, hasOpenMove } from "../books/views.ts";
 import { readBooks } from "../checkers/links.ts";
 import type { Dice } from "../dice.ts";
-import type { Holding } from "../links/books.ts";
 import { listHappenings } from "../links/happenings.ts";
 import { connect, hostile, type Network } from "../links/network.ts";
 import { createTraders } from "../links/trade.ts";
-import { chainNames, hasOpenMove } from "../links/views.ts";
 import {
   accountNamed,
   banks,

@@ -13,10 +13,10 @@ import { findLink, outboxHash } from "../../../protocol/ledger/state/links/state
 import { proveHeight } from "../../../protocol/ledger/testing/signed-chain.ts";
 import type { PacketQuery, PacketResult } from "../../driver/service-interfaces.ts";
 import { trueTime, watchProcess } from "../../driver/testing/swarm.ts";
+import type { Holding } from "../books/books.ts";
+import { holdingsOn } from "../books/views.ts";
 import type { Motion } from "../council.ts";
 import type { HostileWorld } from "../world.ts";
-import type { Holding } from "./books.ts";
-import { holdingsOn } from "./views.ts";
 
 export interface End {
   readonly name: string;

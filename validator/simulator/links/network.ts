@@ -2,11 +2,11 @@
 import { isMoving } from "../../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../../protocol/ledger/state/links/peer.ts";
 import { findLink } from "../../../protocol/ledger/state/links/state.ts";
+import { chainNames, dueStep, listDisputed, shardNames } from "../books/views.ts";
 import { accountNamed, banks, bicOf, ownerOf } from "../parties.ts";
 import type { HostileWorld } from "../world.ts";
 import { bareEnd, type End, shippedEnd } from "./ends.ts";
 import { createRelayer, type Relayer } from "./relayer.ts";
-import { chainNames, dueStep, listDisputed, shardNames } from "./views.ts";
 
 /** A shard that is nobody's home, so that it may neither take money out nor report a debt. */
 export const hostile = "hostile";

@@ -7,9 +7,9 @@ import { findLink, type Outbox } from "../../../protocol/ledger/state/links/stat
 import { dateAt, dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { message } from "../../../protocol/ledger/testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../../../protocol/ledger/testing/linked-chains.ts";
-import { Books, describeHoldings, type Finding, type Holding, spendableOf, type Transfer } from "./books.ts";
-import { Checkpoints } from "./checkpoints.ts";
-import { chainNames, dueStep, hasOpenMove, holdingsOn, listDisputed, route, shardNames } from "./views.ts";
+import { Books, describeHoldings, type Finding, type Holding, spendableOf, type Transfer } from "../books/books.ts";
+import { Checkpoints } from "../books/checkpoints.ts";
+import { chainNames, dueStep, hasOpenMove, holdingsOn, listDisputed, route, shardNames } from "../books/views.ts";
 
 /** By bank, each of which has one account with its own index. */
 export const firstHomes = ["p", "q", hubName, "p"];

@@ -1,7 +1,7 @@
 /** Draws the steps of `orders.ts`. */
 import * as fc from "fast-check";
+import { chainNames, shardNames } from "../books/views.ts";
 import { firstHomes, type Step } from "./orders.ts";
-import { chainNames, shardNames } from "./views.ts";
 
 /** Faults need several steps that concern the same banks, so most steps name the first two. */
 const bank = fc.constantFrom(0, 0, 0, 0, 1, 1, 1, 2, 3);

@@ -2,12 +2,12 @@
 import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { message } from "../../../protocol/ledger/testing/chain.ts";
 import { trueTime } from "../../driver/testing/swarm.ts";
+import { spendableOf } from "../books/books.ts";
+import { chainNames, placeOf, route } from "../books/views.ts";
 import { readBooks } from "../checkers/links.ts";
 import type { Dice } from "../dice.ts";
 import { banks, ownerOf, tradeAccountOf } from "../parties.ts";
-import { spendableOf } from "./books.ts";
 import type { Network } from "./network.ts";
-import { chainNames, placeOf, route } from "./views.ts";
 
 interface Trade {
   readonly number: number;

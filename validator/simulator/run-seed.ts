@@ -14,6 +14,7 @@ import { checkLiveness } from "./checkers/liveness.ts";
 import { healAll, injectFault, makeDiskFlaky } from "./fault-injection.ts";
 import { features } from "./features/all.ts";
 import type { Workload } from "./features/feature.ts";
+import { awaitHub } from "./links/directory-age.ts";
 import { submitLoad } from "./ordinary-load.ts";
 import { bicOf } from "./parties.ts";
 import { runQuietPhase } from "./quiet-phase.ts";
@@ -180,6 +181,7 @@ const maxAgingMessages = 60;
 /** Heals everything but the Byzantine members. Returns the virtual ms until everything has settled everywhere. */
 async function runRecoveryPhase(world: HostileWorld): Promise<number> {
   await healAll(world);
+  await awaitHub(world);
   const { swarm, recorder, present } = world;
   const healedAt = swarm.world.now();
   const fresh = { id: `after ${world.generation}`, payments: 2 };

@@ -7,6 +7,7 @@ import { receiptOf } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { dateAt, dayMs, isRemembered } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { MessageOptions } from "../../driver/testing/payment-messages.ts";
 import { trueTime } from "../../driver/testing/swarm.ts";
+import { awaitHub } from "../links/directory-age.ts";
 import { eraDepth } from "../short-eras.ts";
 import { resendOf } from "../simulated-banks.ts";
 import type { HostileWorld } from "../world.ts";
@@ -54,6 +55,7 @@ async function passDays(world: HostileWorld, playRound: () => Promise<void>): Pr
     const timeAt = (node: number) => swarm.nodes[node]?.driver?.services.horizon().time ?? 0;
     if (!(await world.until(() => world.present().every((node) => timeAt(node) > now - 3_600_000))))
       return world.report("liveness", "block time does not follow the clocks");
+    await awaitHub(world);
     for (const asked of running()) {
       const lost = await findLost(world, asked, paid);
       if (lost) return world.report("true answer", `${asked} denies ${lost.id}, whose date it claims to remember`);

@@ -61,7 +61,9 @@ async function expectListed(chain: string, { undone, height }: Awaited<ReturnTyp
   const listed = await eventually(async () => {
     // The hub's checkpoint lacks the move's second step.
     const found = await audit(chain === "hub" ? 1 : 0);
-    expect(found).toMatchObject({ flows: [], debts: [], recovery: [] });
+    expect(found).toMatchObject({ debts: [], recovery: [] });
+    // The moved bank's receipts wait for that step.
+    expect(found.flows.filter(({ bic, state }) => bic !== frankfurt || state !== "in-transit")).toEqual([]);
     return found;
   }, 20_000);
   expect(listed.restores).toContainEqual(expect.objectContaining({ name: chain, height }));

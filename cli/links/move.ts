@@ -114,17 +114,14 @@ async function checkBank({ reader }: Steps, home: ChainView, { bic }: Bank, reje
 
 /**
  * Step 2, for the banks that have not taken it. With the checkpoints, the usual restore undoes neither the move nor the
- * old home's answers. Any checkpoint of the new home will do: without one, its loss would trap the banks.
+ * old home's answers.
  */
 export async function finishMove(steps: Steps, family: Family, bics: string[], to: string): Promise<Outcome> {
   const departed = await until(steps, async () => {
     const hub = await steps.reader.chain(hubName, family.hub.swarm);
     if (hub.kind === "failed") return hub;
     const moving = banksAt(hub, bics).filter(isMoving);
-    const heights = new Map([
-      [to, 0],
-      [hubName, hub.links?.movedAt ?? 0],
-    ]);
+    const heights = new Map([[hubName, hub.links?.movedAt ?? 0]]);
     for (const { bic, moves, from = hubName, leftAt = 0 } of moving) {
       // Banks are read as executed, links as settled. A restored hub may know the departure before it repeats the step.
       if ((hub.links?.sweptAt ?? 0) < leftAt) return waiting(`the hub to settle the move of ${bic}`);

@@ -5,7 +5,6 @@
 import type { ChainState } from "../state/chain-state.ts";
 import { type Home, homeOf, isMoving } from "../state/links/homes.ts";
 import type { Link, Links, LostMove, LostMoves } from "../state/links/state.ts";
-import type { LinkedState } from "./adoption.ts";
 
 /** Returns the moves with the bank's newest one if a shard's row for it is ahead of the hub's, and otherwise without. */
 export function noteMove(ahead: LostMoves | undefined, index: number, own: Home | undefined, theirs: Home = {}) {
@@ -60,7 +59,7 @@ export function chooseReport({ all, awaitsShards }: Links, bank: Home, reports: 
 }
 
 /** At the hub: ends the recovery of each link whose shard is known not to be ahead, and its own with the last. */
-export function endRecoveries(state: LinkedState): LinkedState {
+export function endRecoveries<State extends ChainState & { readonly links: Links }>(state: State): State {
   const { links, institutions } = state;
   const all = links.all.map((link) =>
     link.ahead && listLostMoves(link, institutions).length === 0 ? { ...link, ...recovered } : link,

@@ -47,17 +47,19 @@ scenario("a restored hub is renewed and audited, and a move waits for a second g
   );
   await takeCheckpoint(hub, "before");
   await swarms.govern("hub", funding);
-  await eventually(async () => {
-    const { accounts } = await p1.validator(0).settlement.getAccounts({ institution: 0 });
-    expect(accounts[0]?.balance).toBe(25_000_000_700n);
-  });
+  const expectBalance = (cents: bigint) =>
+    eventually(async () => {
+      const { accounts } = await p1.validator(0).settlement.getAccounts({ institution: 0 });
+      expect(accounts[0]?.balance).toBe(cents);
+    });
+  await expectBalance(25_000_000_700n);
   await swarms.restore("hub", "before", "hub2");
   await link(0, "renew", "hub2", "--sign", first);
-  const debt = `p1 has credited ${frankfurt} 7.00 EUR more than hub has sent`;
   const move = ["move", "hub2", frankfurt, "--to", "hub", "--sign", first];
-  expect(await link(1, "audit", "hub2")).toContain(debt);
-  expect(await link(4, ...move)).toContain(debt);
+  await expectBalance(25_000_000_000n);
+  expect(await eventually(() => link(0, "audit", "hub2"))).toContain("Propose the funding again");
   await swarms.govern("hub", funding);
+  await expectBalance(25_000_000_700n);
   await eventually(() => link(0, "audit", "hub2"));
 
   await swarms.govern("hub", {

@@ -128,8 +128,9 @@ function finishMove({ links }: ChainState, bank: InstitutionState, index: number
   if (!name || !isMoving(bank) || homeOf(bank) !== home) return `is not moving to ${home}`;
   const departure = (name === hubName ? links : findLink(links, name))?.departures?.[index];
   if (!departure || departure.moves !== bank.moves) return `may still pay in ${name}, which has not confirmed the move`;
-  if (isDisputed(findLink(links, name), index))
-    return `owes more in ${name} than its debit cap allowed: fund it, or raise that cap until the move has ended`;
+  const unpaid = formerHomes.find((former) => isDisputed(findLink(links, former.name), index));
+  if (unpaid)
+    return `owes more in ${unpaid.name} than its debit cap allowed: fund it, or raise that cap until the move has ended`;
   const { height, share: movedShare } = departure;
   return { ...bank, movedShare, formerHomes: formerHomes.with(-1, { name, leftAt: time, height }) };
 }

@@ -69,7 +69,7 @@ export function followHub(book: SweepBook, before: LinkedState, state: LinkedSta
     // Without the whole directory, an index may name another account than the hub means.
     if (due > 0 && link.recovering) continue;
     // A restored hub's rise may be a debt that it has lost, and will get again once it has the bank's move.
-    if (due > 0 && paysIn(state) && (outbox.unsure || link.ahead?.[bank])) continue;
+    if (due > 0 && homeOf(state.institutions[bank]!) === link.name && (outbox.unsure || link.ahead?.[bank])) continue;
     // Its fall may be money that it will get again. But a bank must not start in its new home without its debt.
     if (due < 0 && outbox.unsure && paysIn(before) && paysIn(state)) continue;
     const amount = book.book(account, due);

@@ -80,7 +80,7 @@ export const linkMutants: readonly Mutant[] = [
     "the hub takes nothing back for a restored shard",
     "the payer leaves its restored shard",
     sweeps,
-    "link.height === 0 ? everSent(received[account]!) : 0",
+    "link.undoes ? everSent(received[account]!) : 0",
     "0",
   ),
   foundInOrder(

@@ -78,12 +78,12 @@ export const worldMutants: readonly Mutant[] = [
     search: "book.book(account, due);\n    received[account]! += BigInt(amount);",
     replace: "book.book(account, due);",
   }),
-  foundBy("no money is made", "links,funding", 6, "links: a shard takes out what it likes", {
+  foundBy("no money is made", "links,funding", 2, "links: a shard takes out what it likes", {
     file: "protocol/ledger/links/sweeps.ts",
     search: "(given[currency] ?? 0) + (credit[currency] ?? 0));",
     replace: "due);",
   }),
-  foundBy("money arrives", "links,restore", 6, "links: a shard books no debt", {
+  foundBy("no money is made", "links,restore", 3, "links: a shard books no debt", {
     file: "protocol/ledger/links/sweeps.ts",
     search: "const amount = book.book(account, due);",
     replace: "const amount = book.book(account, Math.max(0, due));",

@@ -19,14 +19,13 @@ import { applyManifests } from "../swarms/apply.ts";
 import { sendOrder, swarmReader } from "../swarms/lifecycle.ts";
 import { type ReadManifests, readManifests } from "../swarms/read-manifest-files.ts";
 import {
+  awaitsPackets,
   bothWays,
   type ChainView,
   checkLineage,
   describeRecovery,
   endAt,
-  findLostMoves,
   isUnusedAt,
-  linkProblems,
   renewalOf,
 } from "./findings.ts";
 import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
@@ -145,13 +144,11 @@ async function openLinks(steps: Steps, hub: ChainView, shards: readonly ChainVie
     if (now.kind === "failed") return now;
     const late = shards.filter(({ name }) => {
       const shard = now.shards.find((each) => each.name === name);
-      if (!shard) return true;
-      const { recovering, ahead } = endAt(now.hub, shard) ?? {};
-      // Packets arrive, and only governors can do the rest.
-      if (findLostMoves(now.hub).length > 0) return recovering && !ahead;
-      return recovering || shard.links?.awaitsHub || linkProblems(now.hub, shard, Date.now()).length > 0;
+      return !shard || awaitsPackets(now.hub, shard, Date.now());
     });
     if (late.length === 0) for (const line of describeRecovery(now.hub)) steps.output.error(line);
+    if (late.length === 0 && [now.hub, ...now.shards].some(({ restores }) => restores.length > 0))
+      steps.output.error(`A restore may have left more to do. See: swarm link audit ${hub.swarm}`);
     const names = late.map(({ name }) => name).join(", ");
     return late.length > 0 ? waiting(`packets on ${names} (see swarm link audit ${hub.swarm})`) : done;
   });

@@ -5,9 +5,11 @@ import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { accountRowOf } from "../../protocol/ledger/links/directory.ts";
 import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
 import { banksAt, bicOf, LinkedChains } from "../../protocol/ledger/testing/linked-chains.ts";
+import { payOn } from "../../protocol/ledger/testing/linked-payments.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { shardSpec } from "./add-and-renew.ts";
 import {
+  awaitsPackets,
   type ChainView,
   checkLineage,
   directionOf,
@@ -131,6 +133,35 @@ test("a move that a restored hub lost may be repeated, but only to the same home
   begin();
   expect(audit()).toMatchObject({ flows: [], homes: [], recovery: [] });
   expect(["hub", "p", "q"].map((name) => linked.balance(name, 0))).toEqual([0, 0, 100]);
+});
+
+test("a renewal does not wait for money that a restored hub withholds", () => {
+  const { linked, view, checkpoint, fund } = start();
+  const restore = checkpoint("hub");
+  fund(500, "a");
+  linked.relayAll();
+  payOn(linked, "p", 0, 1, { amount: 550 });
+  restore();
+  const awaits = () => awaitsPackets(view("hub"), view("p"), linked.now);
+  for (const name of linked.shards) linked.relink(name);
+  expect(awaits()).toBe(true);
+  linked.relayAll();
+  linked.relayAll();
+  expect([directionOf(view("hub"), view("p"), linked.now).state, awaits()]).toEqual(["Withheld", false]);
+});
+
+test("a renewal does not wait for the move of a bank that a restored hub has lost", () => {
+  const { linked, view, checkpoint } = start();
+  const restore = checkpoint("hub");
+  const bic = bicOf(2);
+  linked.govern("hub", { kind: "add-institution", institution: { bic, key: "ab".repeat(32), home: "p" } });
+  expect(linked.govern("hub", { kind: "set-home", bics: [bic], home: "q", moving: true })).toBe("");
+  linked.relayAll();
+  restore();
+  for (const name of linked.shards) linked.relink(name);
+  linked.relayAll();
+  expect(view("hub").links?.all[0]).toMatchObject({ recovering: true, ahead: { 2: { home: "q" } } });
+  expect(awaitsPackets(view("hub"), view("p"), linked.now)).toBe(false);
 });
 
 test("a shard that cannot be read fails the audit, and forbids only a move from it or to it", () => {

@@ -112,6 +112,17 @@ export const linkProblems = (hub: ChainView, shard: ChainView, now: number): str
     return message ? `From ${sender.name} to ${receiver.name}: ${message}.` : [];
   });
 
+/**
+ * Returns whether more packets would advance a link that both ends trust. Withheld money and lost moves, also those of
+ * banks that the hub has lost, wait for governors instead.
+ */
+export function awaitsPackets(hub: ChainView, shard: ChainView, now: number): boolean {
+  const { recovering, ahead } = endAt(hub, shard) ?? {};
+  if (hub.links?.all.some((link) => listLostMoves(link, hub.banks).length > 0)) return Boolean(recovering && !ahead);
+  const isStale = bothWays(hub, shard).some(([to, from]) => directionOf(to, from, now).state === "Stale");
+  return Boolean(recovering || shard.links?.awaitsHub) || isStale;
+}
+
 /** Returns a sentence for each bank that the shard's own governors have suspended. `bics`: only these. */
 export const ownSuspensions = ({ name, swarm, links, banks }: ChainView, bics?: readonly string[]): string[] =>
   banks.flatMap(({ bic }, index) =>

@@ -165,6 +165,9 @@ function formatAudit(audit: LinkAuditResult): readonly string[] {
   const unread = unknown.map(({ name, reason }) => `${name}: ${reason}`);
   return [
     ...section("Blocks that restores lost", lostBlocks, advice.restores),
+    // The other remedies need these rows.
+    ...section("Banks that the hub has lost", missing, advice.banks),
+    ...section("Accounts that the hub has lost", lost, advice.accounts),
     ...section("In transit", flowing("in-transit")),
     ...section("Withheld", flowing("withheld"), advice.withheld),
     ...section("Owed, and not yet debited", flowing("owed"), advice.owed),
@@ -175,8 +178,6 @@ function formatAudit(audit: LinkAuditResult): readonly string[] {
     ),
     ...section("What the hub waits for", recovery, advice.recovery),
     ...section("Homes on which chains disagree", disputed, advice.homes),
-    ...section("Banks that the hub has lost", missing, advice.banks),
-    ...section("Accounts that the hub has lost", lost, advice.accounts),
     ...section("Links that are not current", problems, advice.problems),
     ...section("Unknown, so more may be lost or owed", unread),
     ...(verdictOf(audit) === exitCodes.ok ? ["Nothing is owed or withheld, and the chains agree on every home."] : []),

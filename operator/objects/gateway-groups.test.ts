@@ -197,3 +197,18 @@ describe("the spec", () => {
     ["a name that a seat could have", { groups: [{ name: "eu-0" }] }, "letters and digits"],
   ])("refuses %s", (_, gateway, message) => expect(problemsOf(gateway)).toContain(message));
 });
+
+describe("during a rollout", () => {
+  const allIn = (name: string) =>
+    specWith({ groups: [{ name }], institutions: banks.map((bic) => ({ bic, group: name })) });
+
+  test("renaming the only group keeps the gateways' revision", () => {
+    const running = [build(allIn("west"))["Deployment q-gateway-west"]];
+    expect(readGateways("q", allIn("east"), running, { pods: [], claims: [], now: 0 }).revision).toBe("r");
+  });
+
+  test("the green gateway serves no bank that runs its own gateways", () => {
+    const built = build(specWith({ replicas: 0, groups, institutions }), "next");
+    expect(bicsOf(configOf("q-gateway", "green.json", built))).toEqual([ann, bob]);
+  });
+});

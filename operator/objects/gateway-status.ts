@@ -60,7 +60,9 @@ export function readGateways(
       : inProgress("PodsMissing", `Deployment ${gatewayName(swarm, name)} does not exist yet.`),
   );
   const progress = serving[0] && (worstOf([...ofServing, writer && writerProgress(writer, around)]) ?? ofServing[0]);
-  const revision = serving[0] ? revisionOf(serving[0]) : "";
+  // A group that takes the place of all others inherits their revision, or it would get one that seats have yet to prove.
+  const former = workloads.filter((each) => servingComponents.some((component) => component === componentOf(each)));
+  const [revision = ""] = [...serving, ...former].map(revisionOf);
   const runsIt = (workload: StoredObject) => isReplaced(workload) && revisionOf(workload) === revision;
   const isComplete = serving.length > 0 && serving.length === active.length;
   const describe = ({ name, service, wanted, ready }: (typeof groups)[number]): GatewayGroupStatus => {

@@ -102,12 +102,13 @@ function servingRole(input: GatewayInput, group: string, platform: Platform): Ro
 
 /**
  * The green gateway gets a default port: no client calls it, and on the devnet the spec's port is in use. It proves the
- * release for all groups, with the banks of the first one that has any.
+ * release for all groups, with the banks of the first one that runs gateways. The keys of other banks may be elsewhere.
  */
 function greenRole(input: GatewayInput, platform: Platform): Role {
   const name = greenGatewayName(input.swarm.metadata.name);
   const ports = platform.gatewayPorts(name, {});
-  const group = groupsOf(input.spec).find((each) => !isIdle(input.spec, each));
+  const used = groupsOf(input.spec).filter((each) => !isIdle(input.spec, each));
+  const group = used.find((each) => specOfGroup(input.spec, each).gateway.replicas > 0) ?? used[0];
   return { component: "green-gateway", name, group, file: "green.json", ports, netting: writerLink(input, platform) };
 }
 

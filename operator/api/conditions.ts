@@ -21,7 +21,7 @@ export const swarmConditions = {
     "A gateway of each group accepts payments, and no bank's controls forbid it to. The message says why others, or the netting writer, do not, and for which banks nobody can call. Absent while all is well.",
   ArchiversRunning: "Every archiver's pod is ready, and reaches its stores.",
   Linked:
-    "At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. The reason `AwaitsHub` means that a shard takes no payments.",
+    "At a shard, packets of the last minute have arrived in both directions, and no money is withheld. At a hub, that holds for every shard. The reason `AwaitsHub` means that a shard takes no payments, and `AwaitsShards` that a restored hub takes none.",
   AuditSealed: "Present, and false, when `audit.auditorKey` is missing or that of a sample.",
   HistoryKept: "Present, and false, when the swarm has no `archive`. The message says what it will forget.",
   CheckpointFresh:

@@ -71,3 +71,11 @@ test("a shard says that it takes no payments once most of its validators do, als
   expect(conditionWith(3)).toMatchObject({ status: "False", reason: "AwaitsHub" });
   expect(conditionWith(3)?.message).toMatch(/takes no payments.*hub does not exist/);
 });
+
+test("a restored hub that takes no payments is not linked, although packets arrive", () => {
+  const all = [shard("a", current)];
+  const objects = { get: () => undefined, list: () => all, childrenOf: () => all, hasReached: () => true };
+  const reports = [{ role: "validator", awaitsHub: true }] as const;
+  const input = { objects, swarm: swarmNamed("hub"), spec, reports, before: undefined, now: 0 };
+  expect(withLinks(empty, input).conditions).toMatchObject([{ status: "False", reason: "AwaitsShards" }]);
+});

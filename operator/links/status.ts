@@ -104,10 +104,14 @@ function reportHub({ objects, swarm, onChain, before }: LinkInput) {
 }
 
 /** The validators say this themselves, so it shows without a relayer too. Their word is not proven, so most must agree. */
-function withStoppedPayments(finding: Finding, { reports }: LinkInput): Finding {
+function withStoppedPayments(finding: Finding, { reports, spec, swarm }: LinkInput): Finding {
   const validators = reports.filter(({ role }) => role === "validator");
   if (2 * validators.filter(({ awaitsHub }) => awaitsHub).length <= validators.length) return finding;
   const cause = finding.status === "True" ? "" : ` ${finding.message}`;
+  if (!spec.links?.[0]) {
+    const message = `The restored hub takes no payments until its shards have confirmed where banks pay. Run swarm link renew ${swarm.metadata.name}, and then swarm link audit.${cause}`;
+    return { status: "False", reason: "AwaitsShards", message };
+  }
   const message = `The shard takes no payments until it has the hub's present directory.${cause}`;
   return { status: "False", reason: "AwaitsHub", message };
 }

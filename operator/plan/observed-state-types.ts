@@ -212,7 +212,7 @@ export interface Report {
   readonly duplicateWindowDays?: number;
   /** The capacity that it says the chain declares. */
   readonly paymentsPerDay?: number;
-  /** Present if it says that its shard takes no payments until it hears from its hub. */
+  /** Present if it says that its chain takes no payments until it hears from its hub or its shards. */
   readonly awaitsHub?: true;
   /** Id of the key that it says wraps the keys on its volume. */
   readonly wrappingKeyId?: string;

@@ -514,8 +514,8 @@ or max by (swarm) (${of("storage_remembered_ids")} / ${of("capacity_remembered_i
     severity: "critical",
     expr: `quantile by (swarm) (0.5, ${of("ledger_awaits_hub")}) == 1`,
     forMinutes: 3,
-    summary: `Shard ${swarm} takes no payments until it hears from its hub`,
-    description: "Its banks are told to retry. The condition Linked says why no directory arrives.",
+    summary: `Swarm ${swarm} takes no payments until it hears from its hub or its shards`,
+    description: "Its banks are told to retry. The condition Linked says what it waits for.",
   },
   {
     alert: "ShardUnreachable",

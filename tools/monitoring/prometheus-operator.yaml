@@ -544,8 +544,8 @@ spec:
           labels:
             severity: critical
           annotations:
-            summary: Shard {{ $labels.swarm }} takes no payments until it hears from its hub
-            description: Its banks are told to retry. The condition Linked says why no directory arrives.
+            summary: Swarm {{ $labels.swarm }} takes no payments until it hears from its hub or its shards
+            description: Its banks are told to retry. The condition Linked says what it waits for.
             runbook_url: /d/swarm-runbooks?viewPanel=168123&section=shardtakesnopayments
         - alert: ShardUnreachable
           expr: min by (swarm, shard) (gateway_shard_usable) == 0

@@ -370,7 +370,7 @@ export interface ValidatorStatus {
   readonly duplicateWindow: number;
   /** The capacity that the chain declares. */
   readonly paymentsPerDay: number;
-  /** Whether a shard takes no payments, because it has not heard from its hub; absent on any other chain. */
+  /** Whether the chain takes no payments until it hears from its hub or, as a restored hub, its shards. Absent without links. */
   readonly awaitsHub?: boolean;
   /** No executed block above this height has a governance transaction. */
   readonly governanceHeight: number;

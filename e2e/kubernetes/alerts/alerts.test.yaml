@@ -657,7 +657,7 @@ tests:
       - { alertname: ShardTakesNoPayments, eval_time: 2m }
       - alertname: ShardTakesNoPayments
         eval_time: 4m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Shard b/q takes no payments until it hears from its hub, description: "Its banks are told to retry. The condition Linked says why no directory arrives.", runbook_url: "/d/swarm-runbooks?viewPanel=168123&section=shardtakesnopayments" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Swarm b/q takes no payments until it hears from its hub or its shards, description: "Its banks are told to retry. The condition Linked says what it waits for.", runbook_url: "/d/swarm-runbooks?viewPanel=168123&section=shardtakesnopayments" } }]
 
   - name: one of two gateways cannot read one of two shards
     interval: 1m

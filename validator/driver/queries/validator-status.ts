@@ -226,7 +226,7 @@ function describeDate(options: StatusOptions): string {
 }
 
 const describeLedger = ({ state, governanceHeight }: ReturnType<StatusOptions["ledger"]>, time: number) => ({
-  ...(state.links?.shard && { awaitsHub: waitsForHub(state.links, time) }),
+  ...(state.links && { awaitsHub: waitsForHub(state.links, time) }),
   duplicateWindow: state.duplicateWindow,
   paymentsPerDay: state.shares.paymentsPerDay,
   governanceHeight,

@@ -271,7 +271,7 @@ export const metricTable = {
     labels: {},
     unit: "",
     owner: "ledger",
-    help: "1 while a shard takes no payments, because it has not heard from its hub since its restore, or for 72 hours.",
+    help: "1 while a shard takes no payments, because it has not heard from its hub since its restore, or for 72 hours. Also while a restored hub waits for its shards.",
   },
   ledger_pending_payments: {
     type: "gauge",

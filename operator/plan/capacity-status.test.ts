@@ -1,7 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { parse } from "yaml";
+import { maxLinks } from "../../protocol/ledger/state/links/state.ts";
+import { maxPaymentsPerDay } from "../../protocol/ledger/state/remembered-ids/capacity.ts";
 import { computeSizing, podResources, validatorVolumeSize } from "../api/capacity.ts";
+import { maxGatewayReplicas, maxGroupedReplicas } from "../api/spec/gateway-groups.ts";
 import { status as statusSchema, type ValidatorSwarmStatus } from "../api/status.ts";
 import { readSample } from "../api/testing/samples.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../api/validator-swarm.ts";
@@ -88,10 +92,32 @@ test("pods of the revision before a change of capacity get the new resources", (
 });
 
 test("the sizing guide's table is what the operator computes", () => {
-  for (const paymentsPerDay of [100_000, 864_000, 8_640_000, 86_400_000]) {
+  for (const paymentsPerDay of [100_000, 864_000, 8_640_000, 86_400_000, 400_000_000]) {
     const sizes = Object.values(computeSizing({ ...quickstart, capacity: { paymentsPerDay } })).slice(2);
     expect
       .soft(read("docs/operations/sizing.md"))
       .toContain(`| ${paymentsPerDay.toLocaleString("en-US")} | ${sizes.join(" | ")} |`);
   }
+});
+
+test("the resource accepts each spec of the sizing guide, whose limits are the resource's own", () => {
+  const page = read("docs/operations/sizing.md");
+  const specs = [...page.matchAll(/```yaml\n(spec:[^`]+)```/g)].map(([, text]) => parse(text!).spec);
+  expect(specs).toHaveLength(2);
+  const base = parse(readSample("quickstart"));
+  for (const spec of specs)
+    expect(parseValidatorSwarm(JSON.stringify({ ...base, spec: { ...base.spec, ...spec } }))).toMatchObject({
+      kind: "ok",
+    });
+
+  const text = (count: number) => count.toLocaleString("en-US");
+  const rounded = (rate: number) => text(Number(rate.toPrecision(2)));
+  const gateways = maxGroupedReplicas + maxGatewayReplicas;
+  const chains = maxLinks + 1;
+  for (const row of [
+    `on each of ${chains} chains | ${rounded((chains * 400_000_000) / 86_400)} |`,
+    `| ${text(gateways)} gateways: ${text(maxGroupedReplicas)} in groups, and ${maxGatewayReplicas} others | 548 µs a document | ${rounded(gateways / 548e-6)} |`,
+    `is at most ${text(maxPaymentsPerDay)} | on a hub and its ${maxLinks} shards | ${rounded((chains * maxPaymentsPerDay) / 86_400)} |`,
+  ])
+    expect(page).toContain(row);
 });

@@ -27,7 +27,14 @@ const podTemplate = {
 const written = withEdits(quickstart, {
   "spec.image": "validator:1",
   "spec.genesis.institutions": [
-    { bic: "QSWADEFFXXX", zone: "EU", home: "p1", key: "ab".repeat(32), reachableParties: ["KLNBDE33XXX"] },
+    {
+      bic: "QSWADEFFXXX",
+      zone: "EU",
+      home: "p1",
+      key: "ab".repeat(32),
+      reachableParties: ["KLNBDE33XXX"],
+      latePayments: "reject",
+    },
   ],
   "spec.genesis.accounts": [
     {

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { priorities } from "../../protocol/codec/record-types.ts";
 import { mapAmounts, mapLimits } from "../../protocol/ledger/state/accounts/settings.ts";
-import { resources } from "../../protocol/ledger/state/shares/allocation.ts";
+import { resources } from "../../protocol/ledger/state/share-limits.ts";
 import { ENTRY_KINDS } from "../iso20022/message-table.ts";
 import { UETR_KINDS } from "../iso20022/shown-ids.ts";
 import { RECALL_RESOLUTIONS } from "../iso20022/writers/recall-resolution.ts";

@@ -4,7 +4,8 @@ import { encodeJson, maxLinkedAccounts, maxLinkedInstitutions } from "../state/l
 import { encodeTotals } from "../state/links/totals.ts";
 import { maxPaymentsPerDay } from "../state/remembered-ids/capacity.ts";
 import { dayMs } from "../state/remembered-ids/duplicate-window.ts";
-import { gridlockShare, packShare, resources, sharedCapacity, sharesOf } from "../state/shares/allocation.ts";
+import { gridlockShare, packShare, resources } from "../state/share-limits.ts";
+import { sharedCapacity, sharesOf } from "../state/shares/allocation.ts";
 import { message } from "../testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
 import { payOn, stepMove } from "../testing/linked-payments.ts";

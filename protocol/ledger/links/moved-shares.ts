@@ -5,7 +5,8 @@
 import type { ChainState } from "../state/chain-state.ts";
 import { homeOf, isMoving, nameOf } from "../state/links/homes.ts";
 import type { Departures } from "../state/links/state.ts";
-import { fitShare, packShare, unpackShare } from "../state/shares/allocation.ts";
+import { packShare, unpackShare } from "../state/share-limits.ts";
+import { fitShare } from "../state/shares/allocation.ts";
 
 /** Returns the field of a departure that has the bank's share; none if governance has set none on this chain. */
 export function departingShare({ shares }: ChainState, bic: string): Pick<Departures[string], "share"> {

@@ -2,7 +2,8 @@
 import { entryOffset } from "../../codec/payment-bundle.ts";
 import { creditBundle, entryLength, type PaymentMessage } from "../../codec/payment-message.ts";
 import type { RememberedIds } from "../state/remembered-ids/store.ts";
-import { partOfVolumeUsed, type Resource, resourceNames, type Share } from "../state/shares/allocation.ts";
+import type { Resource } from "../state/share-limits.ts";
+import { partOfVolumeUsed, resourceNames, type Share } from "../state/shares/allocation.ts";
 import { lacksCover } from "./cover.ts";
 import { keptDateOf } from "./id-lifetime.ts";
 import { type Books, validationInputs } from "./message-execution.ts";

@@ -27,7 +27,8 @@ import {
 import { protocolSchema } from "./protocol-version.ts";
 import { dayMs, duplicateWindowDays } from "./remembered-ids/duplicate-window.ts";
 import { checkSecondKeys } from "./second-keys.ts";
-import { shareSchema, shareTermsSchema } from "./shares/allocation.ts";
+import { shareSchema } from "./share-limits.ts";
+import { shareTermsSchema } from "./shares/allocation.ts";
 
 const hex = (bytes: number) =>
   z.string().regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`), `must be ${bytes} bytes as lower-case hexadecimal`);

@@ -34,7 +34,8 @@ import { maxMissedTurns } from "./membership/region-roles.ts";
 import { maxLearners, maxLearnersOfSeat, maxMembers } from "./membership/seat-limits.ts";
 import { maxSites, maxUsedCards } from "./membership/site.ts";
 import { protocolSchema } from "./protocol-version.ts";
-import { packedShareSchema, shareTermsSchema } from "./shares/allocation.ts";
+import { packedShareSchema } from "./share-limits.ts";
+import { shareTermsSchema } from "./shares/allocation.ts";
 import { idCountsSchema } from "./shares/id-counts.ts";
 
 const count = z.int().nonnegative();

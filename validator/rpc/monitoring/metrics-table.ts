@@ -3,7 +3,7 @@
  * made. Default process metrics (`process_*`, `nodejs_*`) come from prom-client.
  */
 import { describeLabels, type MetricDefinition } from "../../../lib/service/metrics.ts";
-import { resources } from "../../../protocol/ledger/state/shares/allocation.ts";
+import { resources } from "../../../protocol/ledger/state/share-limits.ts";
 
 /** The folder whose work a metric shows. */
 type MetricOwner = "consensus" | "driver" | "ledger" | "storage" | "network" | "rpc";

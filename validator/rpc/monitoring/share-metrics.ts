@@ -1,5 +1,5 @@
 /** Exports how much of their shares the banks use. */
-import { resources } from "../../../protocol/ledger/state/shares/allocation.ts";
+import { resources } from "../../../protocol/ledger/state/share-limits.ts";
 import type { ValidatorServices } from "../../driver/service-interfaces.ts";
 import type { Metrics } from "./metrics.ts";
 

@@ -12,7 +12,7 @@ import { carriedFromRetired } from "../../../protocol/ledger/links/retirement.ts
 import type { MessageOutcome } from "../../../protocol/ledger/payments/message-outcome.ts";
 import type { WaitState } from "../../../protocol/ledger/payments/pending/wait-state.ts";
 import { openLinks } from "../../../protocol/ledger/state/links/state.ts";
-import { resources } from "../../../protocol/ledger/state/shares/allocation.ts";
+import { resources } from "../../../protocol/ledger/state/share-limits.ts";
 import { type Notification, notificationKinds } from "../../../protocol/ledger/trees/notifications.ts";
 import { countRejected } from "../../../protocol/ledger/trees/receipt-tree.ts";
 import {

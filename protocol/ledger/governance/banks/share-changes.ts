@@ -5,7 +5,8 @@ import type { ActionOf } from "../../state/governance/action.ts";
 import { isMoving } from "../../state/links/homes.ts";
 import { findInstitution } from "../../state/lookup.ts";
 import { dayMs } from "../../state/remembered-ids/duplicate-window.ts";
-import { checkShares, resources, type ShareTerms } from "../../state/shares/allocation.ts";
+import { resources } from "../../state/share-limits.ts";
+import { checkShares, type ShareTerms } from "../../state/shares/allocation.ts";
 import { type ActionResult, grant, refuse } from "../action-result.ts";
 
 export function changeShares(

@@ -21,7 +21,7 @@ import { receiptCode, receiptOf } from "../../state/receipt-codes.ts";
 import { dayMs } from "../../state/remembered-ids/duplicate-window.ts";
 import { createMemoryIds } from "../../state/remembered-ids/in-memory.ts";
 import { findResolution } from "../../state/remembered-ids/payment-ids.ts";
-import { gridlockShare } from "../../state/shares/allocation.ts";
+import { gridlockShare } from "../../state/share-limits.ts";
 import { expectedResults, runBusinessDays } from "../../testing/business-day-run.ts";
 import { chooseNextDay, closingDailyAt } from "../../testing/calendars.ts";
 import {

@@ -21,7 +21,8 @@ import {
 import { maxMembers } from "../membership/seat-limits.ts";
 import { maxKeysPerApproval, maxSites, siteProfileSchema, siteSchema } from "../membership/site.ts";
 import { duplicateWindowDays } from "../remembered-ids/duplicate-window.ts";
-import { shareSchema, shareTermsSchema } from "../shares/allocation.ts";
+import { shareSchema } from "../share-limits.ts";
+import { shareTermsSchema } from "../shares/allocation.ts";
 import { extensionActionSchemas } from "./extension-actions.ts";
 import { policyActionSchemas } from "./policy-actions.ts";
 import { seatChangesSchema } from "./seat-changes.ts";

@@ -6,7 +6,7 @@ import { concat } from "../../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../../codec/flat-hash.ts";
 import { buildMerkleTree, hashChunks, type MerkleTree, mixedRoot, treeRoot } from "../../../codec/merkle.ts";
 import { canonicalJson } from "../../canonical-json.ts";
-import { packedShareSchema } from "../shares/allocation.ts";
+import { packedShareSchema } from "../share-limits.ts";
 import { homeNameSchema, type Peer, peerSchema, type Shard, shardNameSchema } from "./peer.ts";
 
 /** Bounds of a linked chain. With them a packet fits a batch. */

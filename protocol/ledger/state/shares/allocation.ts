@@ -3,10 +3,8 @@ import { z } from "zod";
 import { type Home, homeOf, isMoving, nameOf } from "../links/homes.ts";
 import { defaultPaymentsPerDay, maxPaymentsPerDay, paymentIdsInWindow } from "../remembered-ids/capacity.ts";
 import { dayMs } from "../remembered-ids/duplicate-window.ts";
+import { gridlockShare, type OwnShare, type Resource, resources, shareSchema } from "../share-limits.ts";
 
-/** What a bank's messages use up. */
-export const resources = ["ids", "keptIds", "holds", "waiting"] as const;
-export type Resource = (typeof resources)[number];
 export type Amounts = Readonly<Record<Resource, number>>;
 
 export const resourceNames: Readonly<Record<Resource, string>> = {
@@ -18,34 +16,6 @@ export const resourceNames: Readonly<Record<Resource, string>> = {
 
 /** A validator's reason for turning away a bank's messages below its share. Gateways recognise it. */
 export const partOfVolumeUsed = "the volume is too small for the shares, and the bank has used its part of the volume";
-
-/** Payments of each of a bank's queues that one round examines. */
-export const gridlockShare = { min: 2, default: 4_096, max: 16_384 } as const;
-
-const amount = z.int().min(1).optional();
-/** Limits that governance has set. Absent fields have their default. */
-export const shareSchema = z.strictObject({
-  ids: amount,
-  keptIds: amount,
-  holds: amount,
-  waiting: amount,
-  gridlock: z.int().min(gridlockShare.min).max(gridlockShare.max).optional(),
-});
-
-type OwnShare = z.output<typeof shareSchema>;
-
-const packedFields = [...resources, "gridlock"] as const;
-
-/** A share's limits in a row, with 0 for an absent one. In this form all banks' shares fit one packet of a link. */
-export const packedShareSchema = z
-  .array(z.int().nonnegative())
-  .length(packedFields.length)
-  .refine((packed) => shareSchema.safeParse(unpackShare(packed)).success);
-
-export const packShare = (share: OwnShare): number[] => packedFields.map((field) => share[field] ?? 0);
-
-export const unpackShare = (packed: readonly number[]): OwnShare =>
-  Object.fromEntries(packedFields.flatMap((field, i) => (packed[i] ? [[field, packed[i]]] : [])));
 
 export const shareTermsSchema = z.strictObject({
   /** The declared capacity. */

@@ -13,8 +13,7 @@ const configurations = {
   Patience: "INIT Init\nNEXT Next\nINVARIANT PaymentIsFinalInTime\n",
   Zones: "INIT Init\nNEXT Next\nINVARIANTS HeldByItsZone OthersNeverWait\n",
   FinalAnswers: "INIT Init\nNEXT Next\nINVARIANTS RejectionIsFinal UsedIdHasAnAnswer\n",
-  Sweeps: "INIT Init\nNEXT Next\nINVARIANTS Backed Arrives\n",
-  Moves: "INIT Init\nNEXT Next\nINVARIANTS PaidOnce RejectionIsFinal OldHomeKeepsItsVerdicts\n",
+  Shards: "INIT Init\nNEXT Next\nCONSTRAINT OneRound\n",
   Proposals:
     "INIT Init\nNEXT Next\nINVARIANTS AnEndIsFinal AWithdrawalIsFinal AReferenceFundsOnce DueProposalsCanExecute\n",
   Convictions:
@@ -23,10 +22,11 @@ const configurations = {
     "INIT Init\nNEXT Next\nINVARIANTS NoDegradationByByzantineVotes NothingWaitsForLong RecoveredRegionIsRequired\n",
 };
 
-async function checkModel({ model, mutant = "none", world, constants: more = "" }: Check): Promise<string> {
+async function checkModel({ model, mutant = "none", world, constants: more = "", invariants }: Check): Promise<string> {
   const constants = world ? renderMemberConstants(world) : `CONSTANTS Mutant = "${mutant}" ${more}\n`;
   const modules = world ? { World: renderWorldModule(world, mutant) } : {};
-  const { verdict, states, depth, output } = await runTlc(model, constants + configurations[model], modules);
+  const config = constants + configurations[model] + (invariants ? `INVARIANTS ${invariants.join(" ")}\n` : "");
+  const { verdict, states, depth, output } = await runTlc(model, config, modules, { isShort: model === "Shards" });
   const wanted = mutant === "none" ? "holds" : model === "Progress" ? "property" : "invariant";
   if (verdict !== wanted) throw new Error(`${verdict} instead of ${wanted}\n${output}`);
   return mutant === "none" ? `${states} states, ${depth} steps deep` : `found out after ${states} states`;

@@ -1,4 +1,5 @@
 /** The checks of the models, each with its expected result. A model that lacks a rule must fail. */
+import { shardsChecks } from "./shards-check-cases.ts";
 import { enumerateBlocks, type ModelInstance } from "./tla-model-instances.ts";
 
 export interface Check {
@@ -13,14 +14,15 @@ export interface Check {
     | "Convictions"
     | "Proposals"
     | "FinalAnswers"
-    | "Sweeps"
-    | "Moves";
+    | "Shards";
   readonly what: string;
   /** The rule that correct members break in this check. */
   readonly mutant?: string;
   readonly world?: ModelInstance;
   /** Further constants, as in a configuration of TLC. */
   readonly constants?: string;
+  /** Those to check, for a model whose checks choose their own. */
+  readonly invariants?: readonly string[];
 }
 
 const fourMembers = { correct: ["m1", "m2", "m3"], faulty: ["m4"] };
@@ -77,12 +79,6 @@ const mutantsOf = (
   world: ModelInstance | undefined,
   names: readonly string[],
 ): readonly Check[] => names.map((mutant) => ({ model, what: mutant, mutant, ...(world ? { world } : {}) }));
-
-const sweepsWith = (what: string, constants: string, mutants: readonly string[]): readonly Check[] =>
-  [{ model: "Sweeps", what } as const, ...mutantsOf("Sweeps", undefined, mutants)].map((check) => ({
-    ...check,
-    constants,
-  }));
 
 export const checks: readonly Check[] = [
   { model: "Simplex", what: "two views with equivocating leaders", world: twoViews },
@@ -173,27 +169,5 @@ export const checks: readonly Check[] = [
     "former-members-certify",
     "settlement-waits-for-the-zone",
   ]),
-  ...sweepsWith("packets are lost, late and repeated", "MaxPayments = 4 MaxRestores = 0 Hostile = FALSE", [
-    "copies-the-total",
-  ]),
-  ...sweepsWith("any one chain is restored", "MaxPayments = 2 MaxRestores = 1 Hostile = FALSE", [
-    "amounts-instead-of-totals",
-    "packet-names-no-receiver",
-  ]),
-  ...sweepsWith("a shard invents money", "MaxPayments = 1 MaxRestores = 0 Hostile = TRUE", ["no-cap"]),
-  { model: "Moves", what: "a bank that moves pays nothing twice, and nothing that was rejected" },
-  ...mutantsOf("Moves", undefined, [
-    "looks-up-no-id",
-    "looks-up-the-uetr-only",
-    "looks-up-no-id",
-    "not-home-is-a-rejection",
-    "departs-with-pending-payments",
-    "waits-for-no-departure",
-    "no-checkpoint-of-the-old-home",
-    "no-checkpoint-of-the-hub",
-    "follows-a-restored-hub-back",
-    "restored-shard-awaits-no-hub",
-    "placed-by-a-hash-of-the-uetr",
-    "placed-by-a-hash-of-the-reference",
-  ]),
+  ...shardsChecks,
 ];

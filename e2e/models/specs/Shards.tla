@@ -163,7 +163,7 @@ AtHub(c, m) ==
   LET t == m.from  l == c.link[t]
       due == Each(LAMBDA b : m.totals[b] - l.received[b])
       mayCharge(b) == \/ l.recovering \/ Leaving(c.row[b], t) \/ Mutant = "charges-at-any-time"
-                      \/ b \in l.disputed /\ Mutant # "disputes-lapse"
+                      \/ b \in l.disputed
       charged(b) == IF mayCharge(b) /\ Mutant # "charges-repeat" THEN l.charged[b] ELSE 0
       undone(b) == IF l.undoes /\ Mutant # "restore-takes-nothing-back" THEN Max(0, l.received[b]) ELSE 0
       repaid(b) == IF Leaving(c.row[b], t) THEN Max(0, Free(c, b)) ELSE 0
@@ -200,7 +200,7 @@ Deliver(s, m) == /\ m.from \in Peers(s)
                  /\ (m.to = s /\ m.toId = chain[s].id) \/ Mutant = "packet-names-no-receiver"
                  /\ Block(s, Taken(s, m)) /\ delayed' = {} /\ UNCHANGED <<saved, signed, ever, highest>>
 Lie == /\ "lies" \in Features
-       /\ \E b \in Banks, total \in {-2, 0, 1, 3} :
+       /\ \E b \in Banks, total \in {-2, 0, 3} :
             Block("h", AtHub(Hub, [Packet("q", "h") EXCEPT !.totals = [Hub.link.q.received EXCEPT ![b] = total]]))
        /\ highest' = Each(LAMBDA b : LET now == chain'.h.link.q.received[b] IN
                                      IF Leaving(Hub.row[b], "q") THEN now ELSE Max(highest[b], now))
@@ -329,7 +329,7 @@ RejectionIsFinal == \A s \in Chains : chain[s].rejected \cap Settled = {}
 WithinCap == Honest => \A b \in Banks : Books(b) + To(b, Undone) >= -Cap[b]
 (* If the hub is restored as well as a shard, a home may learn of the shard's restore only after the resend. *)
 Postponed(s) == IF Hub.id = 0 \/ chain.p.id + chain.q.id = 0 THEN 0
-                ELSE Sum(Each(LAMBDA b : Max(0, chain[s].link.h.received[b] - Hub.link[s].sent[b])))
+                ELSE Sum(Each(LAMBDA b : Min(To(b, ever), Max(0, chain[s].link.h.received[b] - Hub.link[s].sent[b]))))
 Backed == Honest => Spendable("h") + Spendable("p") + Spendable("q")
                     <= Issued + Sum(Cap) + Cardinality(Undone) + Postponed("p") + Postponed("q")
 

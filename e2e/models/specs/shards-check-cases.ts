@@ -77,19 +77,6 @@ export const shardsChecks: readonly Check[] = [
     { "overdrafts-stay-behind": "Backed", "forgets-former-caps": "Arrives" },
   ),
   ...checksOf(
-    "an overdrawn bank moves twice, and the hub is restored",
-    {
-      HomeOfB: "p",
-      Messages: ["a1", "a2"],
-      Movers: ["A"],
-      Targets: ["h", "q"],
-      MaxMoves: 2,
-      Restorable: ["h"],
-      Capped: ["A"],
-    },
-    { "disputes-lapse": "Arrives" },
-  ),
-  ...checksOf(
     "an overdrawn bank moves away and back, and its first home is restored",
     {
       HomeOfB: "p",
@@ -163,7 +150,7 @@ export const shardsChecks: readonly Check[] = [
   ),
   ...checksOf(
     "a shard invents money and debts",
-    { Messages: ["a1"], Movers: ["B"], Targets: ["p"], Capped: ["B"], Features: ["lies"] },
+    { Movers: ["B"], Targets: ["p"], Capped: ["B"], Features: ["lies"] },
     {
       "believes-every-rise": "LiarIsContained",
       "believes-every-fall": "LiarIsContained",

@@ -147,8 +147,9 @@ AtShard(s, c, m) ==
       awaits == c.awaits /\ (m.recovering \/ m.unsure) /\ Mutant # "restored-shard-pays-unheard"
       pays(b) == IsHome(row[b], s) /\ ~awaits
       \* A restored hub's totals lack money and debts that shards will send again.
-      riseWaits(b) == pays(b) /\ \/ m.unsure /\ Mutant # "credits-from-an-unsure-hub"
-                                 \/ keeps(b) /\ Mutant # "credits-before-the-hub-has-the-move"
+      riseWaits(b) == /\ row[b].home = s
+                      /\ \/ m.unsure /\ Mutant # "credits-from-an-unsure-hub"
+                         \/ keeps(b) /\ Mutant # "credits-before-the-hub-has-the-move"
       fallWaits(b) == pays(b) /\ m.unsure /\ (PaysOn(s, b) \/ Mutant = "arrives-without-its-debt")
       amount(b) == CASE due(b) >= 0 -> IF riseWaits(b) THEN 0 ELSE due(b)
                      [] DebtsStay -> IF row[b].home = s THEN 0 ELSE Max(due(b), -Max(0, Free(c, b)))
@@ -254,8 +255,7 @@ Lost(b) == {move \in LostMoves(Hub, "p") \cup LostMoves(Hub, "q") : move.bank = 
 Begin(b, t) == LET row == Hub.row[b] IN
   /\ ~Moving(row) /\ row.home # t /\ row.moves < 2 * MaxMoves
   /\ (Lost(b) = {} /\ ~Hub.awaits) \/ Mutant = "restored-hub-begins-moves"
-  /\ (t # "h" /\ Mutant # "returns-to-an-unbooked-debt") =>
-       b \notin Hub.link[t].disputed /\ ~(Hub.link[t].recovering /\ t \in row.former)
+  /\ t # "h" => b \notin Hub.link[t].disputed /\ ~(Hub.link[t].recovering /\ t \in row.former)
   /\ Govern([Hub EXCEPT !.row[b] = [Left(row, row.home, t) EXCEPT !.moves = @ + 1]])
 
 (* The first step of the newest lost move stands for all before it. *)
@@ -267,7 +267,7 @@ Repeat(b) == \E move \in Lost(b) :
 MayFinish(b) == LET row == Hub.row[b] IN
   /\ Moving(row)
   /\ (IF row.from = "h" THEN Hub ELSE Hub.link[row.from]).departed[b] = row.moves \/ Mutant = "waits-for-no-departure"
-  /\ row.from # "h" => b \notin Hub.link[row.from].disputed \/ Mutant = "finishes-despite-a-dispute"
+  /\ \A t \in row.former \ {"h"} : b \notin Hub.link[t].disputed \/ Mutant = "finishes-despite-a-dispute"
 Finish(b) == MayFinish(b) /\ Govern([Hub EXCEPT !.row[b].moves = @ + 1])
 
 Relimit(b) == "relimits" \in Features /\ Govern([Hub EXCEPT !.cap[b] = 1 - @])

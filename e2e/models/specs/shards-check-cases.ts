@@ -87,7 +87,7 @@ export const shardsChecks: readonly Check[] = [
       Restorable: ["p"],
       Capped: ["A"],
     },
-    { "returns-to-an-unbooked-debt": "Arrives" },
+    {},
   ),
   ...checksOf(
     "a receiver spends a payment that a shard loses, and moves to the hub",

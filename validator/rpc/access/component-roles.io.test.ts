@@ -4,6 +4,7 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { afterAll, expect, test, vi } from "vitest";
 import { issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
 import { bankName } from "../../../protocol/gateway-groups.ts";
+import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "../services/settlement.ts";
 import {
   createClients,
@@ -102,6 +103,16 @@ test("a group of gateways acts and reads only for the banks that its certificate
     () => admin.submitGovernance({ transaction: Uint8Array.of(1, 2) }),
   ])
     await expect(call(), String(call)).rejects.toMatchObject(isDenied);
+});
+
+test.each([
+  ["pending", State.PENDING],
+  ["ordered", State.ORDERED],
+] as const)("a group is told that its bundle is %s, and so does not give it up as lost", async (kind, state) => {
+  const { settlement } = await asGroup("OU=group-north,CN=gateways");
+  vi.spyOn(services, "message").mockResolvedValueOnce({ kind, height: settledBlock(1).height });
+  const answer = await settlement.getMessage({ institution: allInstitutions, messageIdHash: messages[0] });
+  expect(answer.state).toBe(state);
 });
 
 test("a bank's name gives no right to a group of anything but gateways, nor to a certificate without a group", async () => {

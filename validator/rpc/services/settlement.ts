@@ -167,11 +167,12 @@ function createAccessChecks({ services, gateways, operators, readers, relayers =
     const { creditors = [], asked = [] } = (state.kind === "settled" && state.outcome) || {};
     return actsFor(context, [...creditors, ...asked]);
   };
-  /** Returns a bundle's state to callers that may submit it. For others it does not exist. */
+  /** Returns a bundle's state. Once it has settled, it does not exist for callers that may not submit it. */
   const readBundle = async (context: HandlerContext, hash: Uint8Array): Promise<MessageState> => {
     const state = await services().message(multipleInstitutions, hash);
-    if (actsForAll(context)) return state;
-    const { entries, codes } = (state.kind === "settled" && state.outcome) || {};
+    // Its hash cannot be guessed, and a gateway would take a waiting bundle that it is not told of for a lost one.
+    if (actsForAll(context) || state.kind !== "settled") return state;
+    const { entries, codes } = state.outcome ?? {};
     const isOwn =
       entries && codes?.every((_, i) => actsFor(context, [readEntryOutcome(entries, codes, i).institution]));
     return isOwn ? state : { kind: "unknown" };

@@ -6,6 +6,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { bankName } from "../../protocol/gateway-groups.ts";
+import { parseCanonicalJson } from "../../protocol/ledger/canonical-json.ts";
+import { genesisSchema } from "../../protocol/ledger/state/genesis.ts";
 import { delegating, testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { createSignedChain, membersNamed } from "../../protocol/ledger/testing/signed-chain.ts";
 import { createClients } from "../../validator/rpc/testing/servers.ts";
@@ -60,6 +62,17 @@ test("a group reads its own banks' lists, recalls and payments, and no others", 
   expect((await settlement.getPrivate(paid)).contents).toHaveLength(1);
   for (const call of [...reads(1), () => settlement.getBlockRange({ fromHeight: 1n })])
     await expect(call(), String(call)).rejects.toMatchObject(isDenied);
+});
+
+test("a bank's list begins with its own opening balances and limits, and with no other bank's", async () => {
+  const { asGroup } = await start();
+  const { genesis } = await (await asGroup("north", 1)).settlement.readBankList({ institution: 1 });
+  const { accounts } = genesisSchema.parse(parseCanonicalJson(genesis));
+  const all = testGenesis().genesis.accounts;
+  const isOwn = ({ institution }: (typeof all)[number]) => institution === banks[1]!.bic;
+  expect(accounts.map((account) => isOwn(account) && account)).toEqual(all.map((account) => isOwn(account) && account));
+  const others = accounts.filter((account) => !isOwn(account));
+  expect(others.filter((each) => each.openingBalance || each.debitCap || each.perDayLimit)).toEqual([]);
 });
 
 test("a bank cannot make a group its own client, and so share its quotas and its name in the logs", async () => {

@@ -4,6 +4,8 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter, type HandlerContext } from "@connectrpc/connect";
 import { encodePrivatePayload, maxPrivateQueries } from "../../../protocol/codec/private-payload.ts";
 import { commonList } from "../../../protocol/ledger/bank-list.ts";
+import { canonicalJson, parseCanonicalJson } from "../../../protocol/ledger/canonical-json.ts";
+import type { Genesis } from "../../../protocol/ledger/state/genesis.ts";
 import {
   Excerpt_Payload,
   type ExcerptSchema,
@@ -46,7 +48,9 @@ export function routeLists(router: ConnectRouter, { calls, gateways, directory, 
     SettlementService.method.readBankList,
     calls.unary(async ({ institution, fromHeight }, context) => {
       checkCall(context, institution);
-      return read(({ snapshot }) => answerWithPage(snapshot, institution, Number(fromHeight)));
+      const page = await read(({ snapshot }) => answerWithPage(snapshot, institution, Number(fromHeight)));
+      if (page.genesis.length === 0) return page;
+      return { ...page, genesis: redactGenesis(page.genesis, directory().institutions[institution]?.bic) };
     }),
   );
   router.rpc(
@@ -78,6 +82,17 @@ async function answerWithPage(snapshot: ArchiveSnapshot, institution: number, fr
     // After a restore, the first balances are in the genesis of an earlier chain.
     genesis: from === 0 ? await blobs.bytes(head.geneses[0]!) : new Uint8Array(0),
   };
+}
+
+/** Withholds the other banks' opening balances and limits, and a restore's corrections. Accounts keep their indexes. */
+function redactGenesis(bytes: Uint8Array, bic: string | undefined): Uint8Array {
+  const genesis = parseCanonicalJson(bytes) as Genesis;
+  const accounts = genesis.accounts.map((account) => {
+    const { institution, currency, name } = account;
+    return institution === bic ? account : { institution, currency, name };
+  });
+  const restored = genesis.restored && { ...genesis.restored, corrections: undefined };
+  return Buffer.from(canonicalJson({ ...genesis, accounts, restored }));
 }
 
 /** An answer ends with the excerpt that reaches this size, or after this time, ms. The caller asks for the rest. */

@@ -1811,7 +1811,7 @@ export declare type ReadBankListResponse = Message<"validator.v1.ReadBankListRes
   time: bigint;
 
   /**
-   * The genesis document of the archive's first chain.
+   * The genesis document of the archive's first chain, without other banks' amounts and without corrections.
    *
    * @generated from field: bytes genesis = 5;
    */

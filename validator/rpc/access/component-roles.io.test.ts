@@ -111,7 +111,7 @@ test.each([
 ] as const)("a group is told that its bundle is %s, and so does not give it up as lost", async (kind, state) => {
   const { settlement } = await asGroup("OU=group-north,CN=gateways");
   vi.spyOn(services, "message").mockResolvedValueOnce({ kind, height: settledBlock(1).height });
-  const answer = await settlement.getMessage({ institution: allInstitutions, messageIdHash: messages[0] });
+  const answer = await settlement.getMessage({ institution: allInstitutions, messageIdHash: messages[0]! });
   expect(answer.state).toBe(state);
 });
 

@@ -524,7 +524,7 @@ or max by (swarm) (${of("storage_remembered_ids")} / ${of("capacity_remembered_i
     expr: `min by (swarm, shard) (${of("gateway_shard_usable")}) == 0`,
     forMinutes: 3,
     summary: `A gateway of ${swarm} cannot read shard {{ $labels.shard }}`,
-    description: "There its banks cannot pay, and every bank's balance and statements get 503.",
+    description: "There its banks cannot pay, and no bank gets a statement or its total balance.",
   },
   {
     alert: "LinkWithholdsMoney",

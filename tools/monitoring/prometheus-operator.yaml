@@ -554,7 +554,7 @@ spec:
             severity: critical
           annotations:
             summary: A gateway of {{ $labels.swarm }} cannot read shard {{ $labels.shard }}
-            description: There its banks cannot pay, and every bank's balance and statements get 503.
+            description: There its banks cannot pay, and no bank gets a statement or its total balance.
             runbook_url: /d/swarm-runbooks?viewPanel=791637&section=shardunreachable
         - alert: LinkWithholdsMoney
           expr: max by (swarm) (operator_link_state{state="Withheld"}) == 1

@@ -669,7 +669,7 @@ tests:
       - { alertname: ShardUnreachable, eval_time: 2m }
       - alertname: ShardUnreachable
         eval_time: 4m
-        exp_alerts: [{ exp_labels: { swarm: b/q, shard: p1, severity: critical }, exp_annotations: { summary: A gateway of b/q cannot read shard p1, description: "There its banks cannot pay, and every bank's balance and statements get 503.", runbook_url: "/d/swarm-runbooks?viewPanel=791637&section=shardunreachable" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, shard: p1, severity: critical }, exp_annotations: { summary: A gateway of b/q cannot read shard p1, description: "There its banks cannot pay, and no bank gets a statement or its total balance.", runbook_url: "/d/swarm-runbooks?viewPanel=791637&section=shardunreachable" } }]
 
   - name: one archive keeps lacking details, and another gets them late
     interval: 1m

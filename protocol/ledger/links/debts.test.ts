@@ -170,6 +170,24 @@ describe("an overdraft", () => {
     }
   });
 
+  test("comes back with a restore of the home that its bank has left and returned to", () => {
+    const { linked, pay, move, cap, renew, balances } = start("p", "p");
+    cap(0, 50);
+    pay("p", 0, 1, 140);
+    move(0, "hub");
+    const restore = linked.checkpoint("p");
+    pay("p", 1, 0, 60);
+    for (let half = 0; half < 2; half++) {
+      linked.now += 10 * dayMs;
+      linked.relayAll();
+    }
+    move(0, "p");
+    restore();
+    renew();
+    expect(balances()).toEqual([{ p: -40 }, { p: 240 }]);
+    expect(linked.ledger("hub").state.links!.all[0]).toMatchObject({ disputed: undefined, withheld: undefined });
+  });
+
   test("is not forgiven by a restored former home that has yet to learn of the move", () => {
     const { linked, pay, move, cap } = start("p", "p");
     cap(0, 50);

@@ -108,7 +108,9 @@ export function followShard(book: SweepBook, state: LinkedState, link: Link, out
     const undone = link.undoes ? everSent(received[account]!) : 0;
     // The shard could have had this money anyway, because the bank is its own until the move ends.
     const repaid = isLeaving(bank, link.name) ? Math.max(0, book.freeOf(account)) : 0;
-    const hasLeft = mayCharge(account) && bank.formerHomes?.some(({ name }) => name === link.name);
+    // A bank that has moved twice may have come back, and the checkpoint may be from the time that it was away.
+    const wasAway = link.undoes && homeOf(bank) === link.name && (bank.moves ?? 0) > 2;
+    const hasLeft = mayCharge(account) && (wasAway || bank.formerHomes?.some(({ name }) => name === link.name));
     const deepest = Math.max(debitCap[account]!, link.caps?.[account] ?? 0) + (link.debts?.[account] ?? 0);
     const overdraft = hasLeft ? Math.max(0, deepest - (charged[account] ?? 0)) : 0;
     const taken = take(account, due, undone + repaid + overdraft);

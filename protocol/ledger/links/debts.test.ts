@@ -59,6 +59,14 @@ function start(...homes: string[]) {
   };
 }
 
+/** Lets the time pass for which a bank cannot move again, in steps that the links' trust outlasts. */
+function outwaitMove(linked: LinkedChains) {
+  for (let half = 0; half < 2; half++) {
+    linked.now += 10 * dayMs;
+    linked.relayAll();
+  }
+}
+
 describe("a payment that a restore undoes", () => {
   test.each([
     ["receiver", "p"],
@@ -177,10 +185,7 @@ describe("an overdraft", () => {
     move(0, "hub");
     const restore = linked.checkpoint("p");
     pay("p", 1, 0, 60);
-    for (let half = 0; half < 2; half++) {
-      linked.now += 10 * dayMs;
-      linked.relayAll();
-    }
+    outwaitMove(linked);
     move(0, "p");
     restore();
     renew();
@@ -374,6 +379,49 @@ describe("a restored hub", () => {
     expect(balances()).toEqual([{ q: 1 }, { q: 199 }]);
   });
 
+  test("keeps an overdraft until it knows that the bank has moved on", () => {
+    const { linked, pay, finish, cap, balances } = start("p", "p");
+    cap(0, 50);
+    pay("p", 0, 1, 150);
+    linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "q", moving: true });
+    linked.relay("hub", "p");
+    const restore = linked.checkpoint("hub");
+    linked.relayAll();
+    finish(0, "q");
+    outwaitMove(linked);
+    linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "hub", moving: true });
+    linked.relay("hub", "q");
+    restore();
+    for (const name of linked.shards) linked.relink(name);
+    for (const name of linked.shards) linked.relay("hub", name);
+    linked.relay("p", "hub");
+    expect(linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "q" })).toMatch(/still recovers/);
+    linked.relay("q", "hub");
+    for (const moving of [true, undefined] as const)
+      expect(linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "hub", moving })).toBe("");
+    expect(pay("hub", 0, 1, 1)).toBe("insufficient-funds");
+    linked.relayAll();
+    expect(balances()).toEqual([{ hub: -50 }, { p: 250 }]);
+  });
+
+  test("repays a former home with money that arrives after the overdraft", () => {
+    const { linked, pay, begin, finish, move, cap, balances } = start("p", "p");
+    cap(0, 50);
+    const restore = linked.checkpoint("hub");
+    move(0, "q");
+    pay("q", 0, 1, 150);
+    outwaitMove(linked);
+    begin(0, "hub");
+    restore();
+    for (const name of linked.shards) linked.relink(name);
+    linked.relay("hub", "p");
+    linked.relay("p", "hub");
+    linked.relay("hub", "q");
+    linked.relay("q", "hub");
+    expect([begin(0, "hub"), finish(0, "hub")]).toEqual(["", ""]);
+    expect(balances()).toEqual([{ hub: -50 }, { p: 250 }]);
+  });
+
   test("catches up with several lost moves at once, with the overdraft of each home", () => {
     const { linked, pay, move, cap, renew, balances } = start("p", "q");
     cap(0, 50);
@@ -382,10 +430,7 @@ describe("a restored hub", () => {
     for (const home of ["q", "hub"]) {
       move(0, home);
       if (home === "q") pay("q", 0, 1, 20);
-      for (let half = 0; half < 2; half++) {
-        linked.now += 10 * dayMs;
-        linked.relayAll();
-      }
+      outwaitMove(linked);
     }
     restore();
     renew();

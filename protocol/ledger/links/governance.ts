@@ -128,6 +128,8 @@ function finishMove({ links }: ChainState, bank: InstitutionState, index: number
   if (!name || !isMoving(bank) || homeOf(bank) !== home) return `is not moving to ${home}`;
   const departure = (name === hubName ? links : findLink(links, name))?.departures?.[index];
   if (!departure || departure.moves !== bank.moves) return `may still pay in ${name}, which has not confirmed the move`;
+  // The hub keeps debts back meanwhile, and the bank would start without its own.
+  if (findLink(links, home)?.recovering) return `cannot start in ${home}, whose link still recovers from a restore`;
   const unpaid = formerHomes.find((former) => isDisputed(findLink(links, former.name), index));
   if (unpaid)
     return `owes more in ${unpaid.name} than its debit cap allowed: fund it, or raise that cap until the move has ended`;

@@ -2,6 +2,7 @@
 import { type Accounts, maxBalance } from "../state/accounts/accounts.ts";
 import { currencyByNumber } from "../state/accounts/currencies.ts";
 import { homeOf, isLeaving, isMoving, nameOf, paysOn } from "../state/links/homes.ts";
+import { hubName } from "../state/links/peer.ts";
 import type { Link, Outbox } from "../state/links/state.ts";
 import { decodeTotals, encodeTotals, unwrapTotal } from "../state/links/totals.ts";
 import type { Sweep } from "../trees/chain-receipts.ts";
@@ -107,7 +108,9 @@ export function followShard(book: SweepBook, state: LinkedState, link: Link, out
     // The first packet of a restored chain takes back what its lost blocks had sent.
     const undone = link.undoes ? everSent(received[account]!) : 0;
     // The shard could have had this money anyway, because the bank is its own until the move ends.
-    const repaid = isLeaving(bank, link.name) ? Math.max(0, book.freeOf(account)) : 0;
+    // If the hub is its new home, the charges so far have stayed in that balance, and are counted below.
+    const stayed = homeOf(bank) === hubName ? (charged[account] ?? 0) : 0;
+    const repaid = isLeaving(bank, link.name) ? Math.max(0, book.freeOf(account) + stayed) : 0;
     // A bank that has moved twice may have come back, and the checkpoint may be from the time that it was away.
     const wasAway = link.undoes && homeOf(bank) === link.name && (bank.moves ?? 0) > 2;
     const hasLeft = mayCharge(account) && (wasAway || bank.formerHomes?.some(({ name }) => name === link.name));
@@ -151,14 +154,15 @@ export function sweep(book: SweepBook, state: LinkedState): Link[] {
   const { count, columns } = book.accounts;
   const { shard, all } = state.links;
   const byLink = new Map(all.map(({ name }) => [name, [] as number[]]));
-  // A shard with an old directory may take an arriving bank for a stranger, and the hub would refuse its debt.
-  const keepsDebts = shard && all[0]!.recovering;
+  // Until a link has recovered, its ends may disagree on a bank's home, and a debt that crossed it could go astray.
+  const recovering = new Set(all.flatMap(({ name, recovering }) => (recovering ? name : [])));
   for (let account = 0; account < count; account++) {
     const bank = state.institutions[columns.institution[account]!]!;
     const free = book.freeOf(account);
     if (free === 0 || homeOf(bank) === nameOf(state)) continue;
-    if (!(free < 0 ? keepsDebts : !shard && mayOweOldHome(state, account, columns.institution[account]!)))
-      byLink.get(shard ?? homeOf(bank))?.push(account);
+    const way = shard ?? homeOf(bank);
+    if (!(free < 0 ? recovering.has(way) : !shard && mayOweOldHome(state, account, columns.institution[account]!)))
+      byLink.get(way)?.push(account);
   }
   return all.map((link) => {
     const swept = byLink.get(link.name)!;

@@ -2,7 +2,6 @@
 import { apiVersion } from "../../operator/api/common.ts";
 import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
-import { listLostMoves } from "../../protocol/ledger/links/recovery.ts";
 import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { findLink } from "../../protocol/ledger/state/links/state.ts";
@@ -136,7 +135,7 @@ export async function finishMove(steps: Steps, family: Family, bics: string[], t
         return waiting(`${bic} to leave ${from}, which ${old ? "first ends its holds" : "does not answer"}`);
       if (Object.values(link?.disputed ?? {}).includes(indexAt(hub, bic)))
         return waiting(`${bic} to repay ${from}, where it owes more than its debit cap allowed (see swarm link audit)`);
-      if (findLink(hub.links, to)?.recovering) return awaitRecovery(hub, to);
+      if (hub.links?.awaitsShards || findLink(hub.links, to)?.recovering) return awaitRecovery(hub);
       heights.set(from, Math.max(departure.height, heights.get(from) ?? 0));
     }
     return { kind: "departed", names: moving.map(({ bic }) => bic), heights } as const;
@@ -157,12 +156,12 @@ export async function finishMove(steps: Steps, family: Family, bics: string[], t
   return govern(steps, family.hub, action, (hub) => !banksAt(hub, names).some(isMoving));
 }
 
-/** A link recovers by itself, unless its shard reports moves that only governors can repeat. */
-function awaitRecovery(hub: ChainView, name: string) {
-  const lost = listLostMoves(findLink(hub.links, name)!, hub.banks).map(([index]) => hub.banks[index]!.bic);
-  if (lost.length === 0) return waiting(`the link ${name} to recover from the restore`);
-  const advice = "Repeat those too (see swarm link audit), then run this command again.";
-  return failed(exitCodes.refused, `${name} also reports lost moves of ${lost.join(", ")}. ${advice}`);
+/** Links recover by themselves, unless shards report moves that only governors can repeat. */
+function awaitRecovery(hub: ChainView) {
+  const lost = findLostMoves(hub).map(({ bic, home }) => `${bic} to ${home}`);
+  if (lost.length === 0) return waiting("the links to recover from the restore (see swarm link status)");
+  const advice = "Run swarm link move for those, and then this command again.";
+  return failed(exitCodes.refused, `No move ends until the hub has all that it lost: ${lost.join(", ")}. ${advice}`);
 }
 
 async function checkStore({ cluster }: Steps, swarm: string): Promise<Outcome> {

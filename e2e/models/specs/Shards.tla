@@ -100,15 +100,13 @@ Recovered(c) ==
       link == EachLink("h", LAMBDA t : IF ends(t) THEN [c.link[t] EXCEPT !.recovering = FALSE, !.reported = FALSE, !.ahead = {}] ELSE c.link[t]) IN
   [c EXCEPT !.link = link, !.awaits = @ /\ \E t \in Shards : link[t].recovering]
 
-MayOweOldHome(c, b) == LET row == c.row[b] IN
-  Moving(row) /\ row.from # "h" /\ (c.link[row.from].departed[b] # row.moves \/ b \in c.link[row.from].disputed)
 Leaves(s, c, b) ==
   LET free == Free(c, b)  home == c.row[b].home IN
   CASE home = s -> 0
     [] free < 0 /\ (DebtsStay \/ Mutant = "overdrafts-stay-behind") -> 0
-    [] free < 0 /\ c.link[IF s = "h" THEN home ELSE "h"].recovering /\ Mutant # "debts-cross-a-recovering-link" -> 0
     [] s # "h" -> free
-    [] free > 0 /\ MayOweOldHome(c, b) /\ Mutant # "money-leaves-before-the-debt-is-known" -> 0
+    [] c.link[home].recovering /\ Mutant # "sweeps-over-a-recovering-link" -> 0
+    [] Moving(c.row[b]) /\ Mutant # "money-leaves-before-the-debt-is-known" -> 0
     [] OTHER -> free
 
 Departure(s, c, b) ==
@@ -151,7 +149,7 @@ AtShard(s, c, m) ==
       riseWaits(b) == /\ row[b].home = s /\ (Moving(row[b]) => Mutant # "credits-an-arriving-bank-at-once")
                       /\ \/ m.unsure /\ Mutant # "credits-from-an-unsure-hub"
                          \/ keeps(b) /\ Mutant # "credits-before-the-hub-has-the-move"
-      fallWaits(b) == pays(b) /\ m.unsure /\ (PaysOn(s, b) \/ Mutant = "arrives-without-its-debt")
+      fallWaits(b) == pays(b) /\ (m.unsure \/ keeps(b)) /\ (PaysOn(s, b) \/ Mutant = "arrives-without-its-debt")
       amount(b) == CASE due(b) >= 0 -> IF riseWaits(b) THEN 0 ELSE due(b)
                      [] DebtsStay -> IF row[b].home = s THEN 0 ELSE Max(due(b), -Max(0, Free(c, b)))
                      [] OTHER -> IF fallWaits(b) \/ Mutant = "shard-takes-no-debt" THEN 0 ELSE due(b)
@@ -168,12 +166,12 @@ AtHub(c, m) ==
                       \/ b \in l.disputed /\ Mutant # "a-dispute-ends-with-its-window"
       charged(b) == IF mayCharge(b) /\ Mutant # "charges-repeat" THEN l.charged[b] ELSE 0
       undone(b) == IF l.undoes /\ Mutant # "restore-takes-nothing-back" THEN Max(0, l.received[b]) ELSE 0
-      stays(b) == IF c.row[b].home = "h" /\ Mutant # "a-charge-hides-later-money" THEN charged(b) ELSE 0
+      stays(b) == IF Mutant = "a-charge-hides-later-money" THEN 0 ELSE charged(b)
       repaid(b) == IF Leaving(c.row[b], t) THEN Max(0, Free(c, b) + stays(b)) ELSE 0
       deepest(b) == Max(c.cap[b], IF Mutant = "forgets-former-caps" THEN 0 ELSE l.caps[b])
                     + IF Mutant = "forgets-sent-debts" THEN 0 ELSE l.debts[b]
       hasLeft(b) == \/ t \in c.row[b].former \/ Mutant = "charges-any-bank"
-                    \/ l.undoes /\ c.row[b].home = t /\ c.row[b].moves > 2 /\ Mutant # "a-return-ends-all-charges"
+                    \/ c.row[b].home = t /\ c.row[b].moves > 2 /\ Mutant # "a-return-ends-all-charges"
       overdraft(b) == IF mayCharge(b) /\ hasLeft(b) THEN Max(0, deepest(b) - charged(b)) ELSE 0
       fall == Each(LAMBDA b : CASE due[b] >= 0 \/ DebtsStay -> 0
                                 [] Mutant = "believes-every-fall" -> -due[b]
@@ -258,8 +256,6 @@ Lost(b) == {move \in LostMoves(Hub, "p") \cup LostMoves(Hub, "q") : move.bank = 
 Begin(b, t) == LET row == Hub.row[b] IN
   /\ ~Moving(row) /\ row.home # t /\ row.moves < 2 * MaxMoves
   /\ (Lost(b) = {} /\ ~Hub.awaits) \/ Mutant = "restored-hub-begins-moves"
-  /\ (t # "h" /\ Mutant # "returns-to-an-unbooked-debt") =>
-       b \notin Hub.link[t].disputed /\ ~(Hub.link[t].recovering /\ t \in row.former)
   /\ Govern([Hub EXCEPT !.row[b] = [Left(row, row.home, t) EXCEPT !.moves = @ + 1]])
 
 (* The first step of the newest lost move stands for all before it. *)
@@ -270,10 +266,12 @@ Repeat(b) == \E move \in Lost(b) :
 
 MayFinish(b) == LET row == Hub.row[b] IN
   /\ Moving(row)
+  /\ ~Hub.awaits \/ Mutant = "restored-hub-ends-moves"
   /\ row.home # "h" => ~Hub.link[row.home].recovering \/ Mutant = "arrives-in-a-recovering-shard"
   /\ (IF row.from = "h" THEN Hub ELSE Hub.link[row.from]).departed[b] = row.moves \/ Mutant = "waits-for-no-departure"
-  /\ \A t \in row.former \ {"h"} : \/ b \notin Hub.link[t].disputed \/ Mutant = "finishes-despite-a-dispute"
-                                   \/ t # row.from /\ Mutant = "only-the-last-home-may-dispute"
+  /\ \A t \in (row.former \cup {row.home}) \ {"h"} :
+       \/ b \notin Hub.link[t].disputed \/ Mutant = "finishes-despite-a-dispute"
+       \/ t # row.from /\ Mutant = "only-the-last-home-may-dispute"
 Finish(b) == MayFinish(b) /\ Govern([Hub EXCEPT !.row[b].moves = @ + 1])
 
 Relimit(b) == "relimits" \in Features /\ Govern([Hub EXCEPT !.cap[b] = 1 - @])
@@ -313,10 +311,6 @@ Next == \/ \E s \in Chains : \/ \E t \in Peers(s) : Receive(s, t) \/ Keep(s, t)
         \/ \E b \in Capped : Relimit(b)
         \/ \E s \in Restorable : Save(s) \/ Restore(s)
         \/ Lie
-
-(* Until a lost move is repeated, the hub and the old home sweep the bank's money to each other. One round is enough. *)
-OneRound == \A b \in Movers, t \in Shards :
-  Lost(b) # {} => Hub.link[t].sent[b] <= 2 * (Opening + To(b, ever))
 
 -----------------------------------------------------------------------------
 Honest == "lies" \notin Features

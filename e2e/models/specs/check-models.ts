@@ -13,7 +13,7 @@ const configurations = {
   Patience: "INIT Init\nNEXT Next\nINVARIANT PaymentIsFinalInTime\n",
   Zones: "INIT Init\nNEXT Next\nINVARIANTS HeldByItsZone OthersNeverWait\n",
   FinalAnswers: "INIT Init\nNEXT Next\nINVARIANTS RejectionIsFinal UsedIdHasAnAnswer\n",
-  Shards: "INIT Init\nNEXT Next\nCONSTRAINT OneRound\n",
+  Shards: "INIT Init\nNEXT Next\n",
   Proposals:
     "INIT Init\nNEXT Next\nINVARIANTS AnEndIsFinal AWithdrawalIsFinal AReferenceFundsOnce DueProposalsCanExecute\n",
   Convictions:

@@ -266,14 +266,14 @@ describe("a hostile shard", () => {
     expect(linked.balance("q", 1)).toBe(130);
   });
 
-  test("charges a bank that is leaving no more than its cap, and one that has left nothing", () => {
+  test("charges a bank that is leaving no more than it could spend, and one that has left nothing", () => {
     const { linked, begin, finish, move, cap, forge } = start("p", "p", "p");
     for (const bank of [0, 1]) cap(bank, 50);
     move(0, "q");
     forge("p", 0, 2, 10);
     begin(1, "q");
-    for (const amount of [40, 40]) forge("p", 1, 2, amount);
-    expect([linked.balance("q", 0), linked.balance("q", 1)]).toEqual([100, 50]);
+    for (const amount of [140, 40, 40]) forge("p", 1, 2, amount);
+    expect([linked.balance("q", 0), linked.balance("hub", 1)]).toEqual([100, -50]);
     expect(finish(1, "q")).toMatch(/owes more in p/);
   });
 
@@ -395,7 +395,7 @@ describe("a restored hub", () => {
     for (const name of linked.shards) linked.relink(name);
     for (const name of linked.shards) linked.relay("hub", name);
     linked.relay("p", "hub");
-    expect(linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "q" })).toMatch(/still recovers/);
+    expect(linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "q" })).toMatch(/waits for q/);
     linked.relay("q", "hub");
     for (const moving of [true, undefined] as const)
       expect(linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "hub", moving })).toBe("");
@@ -420,6 +420,30 @@ describe("a restored hub", () => {
     linked.relay("q", "hub");
     expect([begin(0, "hub"), finish(0, "hub")]).toEqual(["", ""]);
     expect(balances()).toEqual([{ hub: -50 }, { p: 250 }]);
+  });
+
+  test.each(["p", "q"])("ends no move to %s before a former home has told of the overdraft", (home) => {
+    const { linked, pay, finish, cap, renew, balances } = start("p", "p");
+    const step = (to: string, moving?: true) =>
+      linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: to, moving });
+    cap(0, 50);
+    pay("p", 0, 1, 150);
+    step("hub", true);
+    linked.relay("hub", "p");
+    const restore = linked.checkpoint("hub");
+    linked.relayAll();
+    finish(0, "hub");
+    outwaitMove(linked);
+    step(home, true);
+    linked.relay("hub", "q");
+    restore();
+    linked.relink("q");
+    linked.relay("hub", "q");
+    linked.relay("q", "hub");
+    expect([step(home, true), step(home)]).toEqual(["", expect.stringMatching(/waits for p/)]);
+    renew();
+    expect([finish(0, home), pay(home, 0, 1, 1)]).toEqual(["", "insufficient-funds"]);
+    expect(balances()).toEqual([{ [home]: -50 }, { p: 250 }]);
   });
 
   test("catches up with several lost moves at once, with the overdraft of each home", () => {

@@ -22,7 +22,15 @@ import {
 import { findInstitution } from "../state/lookup.ts";
 import { checkDirectory } from "./directory.ts";
 import { takeMovedShares } from "./moved-shares.ts";
-import { checkRecovered, chooseReport, lostMovesOf, type ReportedMove, recovered, recoveryWith } from "./recovery.ts";
+import {
+  checkRecovered,
+  chooseReport,
+  followsRestore,
+  lostMovesOf,
+  type ReportedMove,
+  recovered,
+  recoveryWith,
+} from "./recovery.ts";
 import { isUnused, retireLink } from "./retirement.ts";
 import { checkAdditions } from "./roster.ts";
 
@@ -93,10 +101,6 @@ function beginMove(state: ChainState, bank: InstitutionState, index: number, hom
   if (from === home) return `pays in ${home} already`;
   const recent = recentHomeOf(bank, state.duplicateWindow, time);
   if (recent) return `has left ${recent.name} too recently: it may move from ${new Date(recent.until).toISOString()}`;
-  // The hub takes no debt from a shard for a bank whose home it is.
-  const target = findLink(state.links, home);
-  if (isDisputed(target, index) || (target?.recovering && bank.formerHomes?.some(({ name }) => name === home)))
-    return `may owe money in its former home ${home}, which the hub has yet to book`;
   return leave(bank, from, home, time);
 }
 
@@ -122,15 +126,20 @@ function repeatMove(state: ChainState, bank: InstitutionState, lost: ReportedMov
 
 const isDisputed = (link: Link | undefined, bank: number) => Object.values(link?.disputed ?? {}).includes(bank);
 
-function finishMove({ links }: ChainState, bank: InstitutionState, index: number, home: string, time: number) {
+function finishMove(state: ChainState, bank: InstitutionState, index: number, home: string, time: number) {
+  const { links } = state;
   const { formerHomes = [] } = bank;
   const name = formerHomes.at(-1)?.name;
   if (!name || !isMoving(bank) || homeOf(bank) !== home) return `is not moving to ${home}`;
   const departure = (name === hubName ? links : findLink(links, name))?.departures?.[index];
   if (!departure || departure.moves !== bank.moves) return `may still pay in ${name}, which has not confirmed the move`;
-  // The hub keeps debts back meanwhile, and the bank would start without its own.
-  if (findLink(links, home)?.recovering) return `cannot start in ${home}, whose link still recovers from a restore`;
-  const unpaid = formerHomes.find((former) => isDisputed(findLink(links, former.name), index));
+  // The bank must start with all its debts. A silent shard may know one, and none crosses a link that recovers.
+  const unsure = checkRecovered(state);
+  if (unsure) return `cannot start in ${home}, because ${unsure}`;
+  const target = findLink(links, home);
+  if (target && followsRestore(links!, target))
+    return `cannot start in ${home}, whose link still recovers from a restore`;
+  const unpaid = [...formerHomes, { name: home }].find((each) => isDisputed(findLink(links, each.name), index));
   if (unpaid)
     return `owes more in ${unpaid.name} than its debit cap allowed: fund it, or raise that cap until the move has ended`;
   const { height, share: movedShare } = departure;

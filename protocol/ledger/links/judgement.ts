@@ -8,6 +8,7 @@ import { findLink, type Link, type Outbox } from "../state/links/state.ts";
 import { checkPages, type LinkedState } from "./adoption.ts";
 import { decodeIndex, decodePage, hashOf, type Page, pagesDue } from "./directory.ts";
 import { type Packet, readPacket, verifyPacket } from "./packet.ts";
+import { followsRestore } from "./recovery.ts";
 import type { Roster } from "./roster.ts";
 
 export interface TakenPacket {
@@ -62,9 +63,8 @@ function judgeAccounts({ state, roster }: Receiver, { outbox, pages }: Packet, t
   if (pages.length > 0 || outbox.directory) return refuse("it is from a hub, and so is this chain");
   const conflict = roster.check(state, outbox);
   if (conflict) return refuse(conflict);
-  const isKnown = findLink(state.links, outbox.name)!.time > 0;
   // After a restore, the shard's totals may lack debts that the directory will reveal, and its departures would let banks shed them.
-  const isEarly = taken.link.recovering && !outbox.ahead && (state.links.awaitsShards || isKnown);
+  const isEarly = !outbox.ahead && followsRestore(state.links, findLink(state.links, outbox.name)!);
   return isEarly ? stale("the shard has to read this hub's directory first") : taken;
 }
 

@@ -29,6 +29,10 @@ export function recoveryWith({ institutions, links }: ChainState): Partial<Link>
 /** The fields of a link for which the hub no longer waits. */
 export const recovered: Partial<Link> = { recovering: undefined, ahead: undefined };
 
+/** At the hub: returns whether a link recovers from a restore of either end. A new one only awaits its first report. */
+export const followsRestore = ({ awaitsShards }: Links, { recovering, time }: Link): boolean =>
+  recovering === true && (awaitsShards === true || time > 0);
+
 /** Returns the moves that a shard has reported, by the bank's index, and whose first step the hub has yet to repeat. */
 export const listLostMoves = ({ ahead = {} }: Pick<Link, "ahead">, banks: readonly Home[]): [number, LostMove][] =>
   Object.entries(ahead).flatMap(([index, move]) => (move.moves > (banks[+index]?.moves ?? 0) ? [[+index, move]] : []));

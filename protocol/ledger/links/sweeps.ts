@@ -2,11 +2,11 @@
 import { type Accounts, maxBalance } from "../state/accounts/accounts.ts";
 import { currencyByNumber } from "../state/accounts/currencies.ts";
 import { homeOf, isLeaving, isMoving, nameOf, paysOn } from "../state/links/homes.ts";
-import { hubName } from "../state/links/peer.ts";
 import type { Link, Outbox } from "../state/links/state.ts";
 import { decodeTotals, encodeTotals, unwrapTotal } from "../state/links/totals.ts";
 import type { Sweep } from "../trees/chain-receipts.ts";
 import type { LinkedState } from "./adoption.ts";
+import { followsRestore } from "./recovery.ts";
 
 /** Books one block's sweeps against the outside, like funding. */
 export class SweepBook {
@@ -70,9 +70,10 @@ export function followHub(book: SweepBook, before: LinkedState, state: LinkedSta
     // Without the whole directory, an index may name another account than the hub means.
     if (due > 0 && link.recovering) continue;
     // A restored hub's rise may be a debt that it has lost, and will get again once it has the bank's move.
-    if (due > 0 && homeOf(state.institutions[bank]!) === link.name && (outbox.unsure || link.ahead?.[bank])) continue;
+    const isBehind = outbox.unsure || link.ahead?.[bank];
+    if (due > 0 && isBehind && homeOf(state.institutions[bank]!) === link.name) continue;
     // Its fall may be money that it will get again. But a bank must not start in its new home without its debt.
-    if (due < 0 && outbox.unsure && paysIn(before) && paysIn(state)) continue;
+    if (due < 0 && isBehind && paysIn(before) && paysIn(state)) continue;
     const amount = book.book(account, due);
     received[account]! += BigInt(amount);
     if (amount !== due) withheld = true;
@@ -107,12 +108,11 @@ export function followShard(book: SweepBook, state: LinkedState, link: Link, out
     const bank = bankOf(account);
     // The first packet of a restored chain takes back what its lost blocks had sent.
     const undone = link.undoes ? everSent(received[account]!) : 0;
-    // The shard could have had this money anyway, because the bank is its own until the move ends.
-    // If the hub is its new home, the charges so far have stayed in that balance, and are counted below.
-    const stayed = homeOf(bank) === hubName ? (charged[account] ?? 0) : 0;
-    const repaid = isLeaving(bank, link.name) ? Math.max(0, book.freeOf(account) + stayed) : 0;
-    // A bank that has moved twice may have come back, and the checkpoint may be from the time that it was away.
-    const wasAway = link.undoes && homeOf(bank) === link.name && (bank.moves ?? 0) > 2;
+    // The shard could have had this money anyway, because the bank is its own until the move ends. The balance
+    // includes the charges so far, which count against the overdraft instead.
+    const repaid = isLeaving(bank, link.name) ? Math.max(0, book.freeOf(account) + (charged[account] ?? 0)) : 0;
+    // A bank that has moved twice may have come back, and a restore may have lost the time that it was away.
+    const wasAway = homeOf(bank) === link.name && (bank.moves ?? 0) > 2;
     const hasLeft = mayCharge(account) && (wasAway || bank.formerHomes?.some(({ name }) => name === link.name));
     const deepest = Math.max(debitCap[account]!, link.caps?.[account] ?? 0) + (link.debts?.[account] ?? 0);
     const overdraft = hasLeft ? Math.max(0, deepest - (charged[account] ?? 0)) : 0;
@@ -137,15 +137,6 @@ const everSent = (total: bigint): number => (total < -maxBalance ? maxBalance : 
 
 const unlessEmpty = <T extends object>(record: T) => (Object.keys(record).length > 0 ? record : undefined);
 
-/** The hub keeps a moving bank's money until its old home has reported what it owes there, and that is booked. */
-function mayOweOldHome({ links, institutions }: LinkedState, account: number, index: number): boolean {
-  const bank = institutions[index]!;
-  const link = isMoving(bank) ? links.all.find(({ name }) => isLeaving(bank, name)) : undefined;
-  return (
-    link !== undefined && (link.departures?.[index]?.moves !== bank.moves || link.disputed?.[account] !== undefined)
-  );
-}
-
 /**
  * Sweeps the free money, overdrafts and debts of banks that pay elsewhere towards their homes: from a shard always through
  * the hub.
@@ -153,20 +144,22 @@ function mayOweOldHome({ links, institutions }: LinkedState, account: number, in
 export function sweep(book: SweepBook, state: LinkedState): Link[] {
   const { count, columns } = book.accounts;
   const { shard, all } = state.links;
-  const byLink = new Map(all.map(({ name }) => [name, [] as number[]]));
-  // Until a link has recovered, its ends may disagree on a bank's home, and a debt that crossed it could go astray.
-  const recovering = new Set(all.flatMap(({ name, recovering }) => (recovering ? name : [])));
+  // Until a link has recovered, its ends may disagree on a bank's home, and what crossed it could go astray.
+  const usable = all.filter((link) => shard || !followsRestore(state.links, link));
+  const byLink = new Map(usable.map(({ name }) => [name, [] as number[]]));
+  // A shard with an old directory may take an arriving bank for a stranger, and the hub would refuse its debt.
+  const keepsDebts = shard && all[0]!.recovering;
   for (let account = 0; account < count; account++) {
     const bank = state.institutions[columns.institution[account]!]!;
     const free = book.freeOf(account);
     if (free === 0 || homeOf(bank) === nameOf(state)) continue;
-    const way = shard ?? homeOf(bank);
-    if (!(free < 0 ? recovering.has(way) : !shard && mayOweOldHome(state, account, columns.institution[account]!)))
-      byLink.get(way)?.push(account);
+    // The hub keeps a moving bank's balance, because it may have to repay the old home.
+    const stays = shard ? free < 0 && keepsDebts : isMoving(bank);
+    if (!stays) byLink.get(shard ?? homeOf(bank))?.push(account);
   }
   return all.map((link) => {
-    const swept = byLink.get(link.name)!;
-    if (swept.length === 0) return link;
+    const swept = byLink.get(link.name);
+    if (!swept?.length) return link;
     const totals = decodeTotals(link.outbox.totals, count);
     const [given, debts] = [{ ...link.given }, { ...link.debts }];
     for (const account of swept) {

@@ -94,7 +94,7 @@ export const linkMutants: readonly Mutant[] = [
     "a restored hub forgives an overdraft",
     "the hub forgets an overdraft",
     sweeps,
-    "(outbox.unsure || link.ahead?.[bank])",
+    "due > 0 && isBehind",
     "false",
   ),
   foundInOrder(

@@ -4,7 +4,6 @@ import {
   Admin,
   type API,
   AuthenticationError,
-  addPartitionsToTxnV3,
   type BaseOptions,
   type Callback,
   Consumer,
@@ -13,6 +12,8 @@ import {
   Producer,
   stringSerializers,
 } from "@platformatic/kafka";
+// The main entry loads its codecs in a way that no bundle can follow.
+import { addPartitionsToTxnV3 } from "@platformatic/kafka/apis";
 import { trustedAuthorities } from "../../lib/net/outgoing/trust.ts";
 import { readSecretKey } from "../secret-folder.ts";
 import { FencedError, SinkRefusedError } from "../sink.ts";

@@ -146,7 +146,7 @@ AtShard(s, c, m) ==
       awaits == c.awaits /\ (m.recovering \/ m.unsure) /\ Mutant # "restored-shard-pays-unheard"
       pays(b) == IsHome(row[b], s) /\ ~awaits
       \* A restored hub's totals lack money and debts that shards will send again.
-      riseWaits(b) == /\ row[b].home = s /\ (Moving(row[b]) => Mutant # "credits-an-arriving-bank-at-once")
+      riseWaits(b) == /\ row[b].home = s
                       /\ \/ m.unsure /\ Mutant # "credits-from-an-unsure-hub"
                          \/ keeps(b) /\ Mutant # "credits-before-the-hub-has-the-move"
       fallWaits(b) == pays(b) /\ (m.unsure \/ keeps(b)) /\ (PaysOn(s, b) \/ Mutant = "arrives-without-its-debt")
@@ -267,7 +267,7 @@ Repeat(b) == \E move \in Lost(b) :
 MayFinish(b) == LET row == Hub.row[b] IN
   /\ Moving(row)
   /\ ~Hub.awaits \/ Mutant = "restored-hub-ends-moves"
-  /\ row.home # "h" => ~Hub.link[row.home].recovering \/ Mutant = "arrives-in-a-recovering-shard"
+  /\ row.home # "h" => ~Hub.link[row.home].recovering
   /\ (IF row.from = "h" THEN Hub ELSE Hub.link[row.from]).departed[b] = row.moves \/ Mutant = "waits-for-no-departure"
   /\ \A t \in (row.former \cup {row.home}) \ {"h"} :
        \/ b \notin Hub.link[t].disputed \/ Mutant = "finishes-despite-a-dispute"

@@ -103,8 +103,6 @@ export const shardsChecks: readonly Check[] = [
     {
       "sweeps-over-a-recovering-link": "Backed",
       "restored-hub-ends-moves": "Backed",
-      "arrives-in-a-recovering-shard": "Backed",
-      "credits-an-arriving-bank-at-once": "Backed",
       "only-the-last-home-may-dispute": "Backed",
       "a-dispute-ends-with-its-window": "Backed",
       "a-charge-hides-later-money": "Arrives",

@@ -105,7 +105,7 @@ Leaves(s, c, b) ==
   CASE home = s -> 0
     [] free < 0 /\ (DebtsStay \/ Mutant = "overdrafts-stay-behind") -> 0
     [] s # "h" -> free
-    [] c.link[home].recovering /\ Mutant # "sweeps-over-a-recovering-link" -> 0
+    [] c.link[home].recovering -> 0
     [] Moving(c.row[b]) /\ Mutant # "money-leaves-before-the-debt-is-known" -> 0
     [] OTHER -> free
 

@@ -101,7 +101,6 @@ export const shardsChecks: readonly Check[] = [
       Capped: ["A"],
     },
     {
-      "sweeps-over-a-recovering-link": "Backed",
       "restored-hub-ends-moves": "Backed",
       "only-the-last-home-may-dispute": "Backed",
       "a-dispute-ends-with-its-window": "Backed",

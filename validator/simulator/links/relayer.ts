@@ -37,7 +37,8 @@ export function createRelayer({ swarm, dice }: HostileWorld, from: End, to: End,
     // A restored chain uses heights again.
     if (sender !== from.state().chainId) [sender, newest] = [from.state().chainId, { outbox: "", height: 0 }];
     if (known?.peer.chainId !== from.state().chainId) return undefined;
-    const isCurrent = isTaken() && known.time > trueTime(swarm.world) - dayMs;
+    // What the receiver has withheld is booked only with a further packet, so the real relayer keeps sending too.
+    const isCurrent = isTaken() && !known.withheld && known.time > trueTime(swarm.world) - dayMs;
     const heldPages = to.state().links?.pages ?? [];
     const packet = from.packet({
       name,

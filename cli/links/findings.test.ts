@@ -132,9 +132,6 @@ test("a move that a restored hub lost may be repeated, but only to the same home
   expect(obstacles(bank, "q")).toEqual([]);
   begin();
   expect(audit()).toMatchObject({ flows: [], homes: [], recovery: [] });
-  expect(["hub", "p", "q"].map((name) => linked.balance(name, 0))).toEqual([100, 0, 0]);
-  expect(linked.govern("hub", { kind: "set-home", bics: [bank], home: "q" })).toBe("");
-  linked.relayAll();
   expect(["hub", "p", "q"].map((name) => linked.balance(name, 0))).toEqual([0, 0, 100]);
 });
 

@@ -100,13 +100,16 @@ Recovered(c) ==
       link == EachLink("h", LAMBDA t : IF ends(t) THEN [c.link[t] EXCEPT !.recovering = FALSE, !.reported = FALSE, !.ahead = {}] ELSE c.link[t]) IN
   [c EXCEPT !.link = link, !.awaits = @ /\ \E t \in Shards : link[t].recovering]
 
+MayOweOldHome(c, b) == LET row == c.row[b] IN
+  Moving(row) /\ row.from # "h" /\ (c.link[row.from].departed[b] # row.moves \/ b \in c.link[row.from].disputed)
 Leaves(s, c, b) ==
   LET free == Free(c, b)  home == c.row[b].home IN
   CASE home = s -> 0
     [] free < 0 /\ (DebtsStay \/ Mutant = "overdrafts-stay-behind") -> 0
     [] s # "h" -> free
     [] c.link[home].recovering -> 0
-    [] Moving(c.row[b]) /\ Mutant # "money-leaves-before-the-debt-is-known" -> 0
+    [] free < 0 /\ Moving(c.row[b]) -> 0
+    [] free > 0 /\ MayOweOldHome(c, b) /\ Mutant # "money-leaves-before-the-debt-is-known" -> 0
     [] OTHER -> free
 
 Departure(s, c, b) ==

@@ -266,14 +266,14 @@ describe("a hostile shard", () => {
     expect(linked.balance("q", 1)).toBe(130);
   });
 
-  test("charges a bank that is leaving no more than it could spend, and one that has left nothing", () => {
+  test("charges a bank that is leaving no more than its cap, and one that has left nothing", () => {
     const { linked, begin, finish, move, cap, forge } = start("p", "p", "p");
     for (const bank of [0, 1]) cap(bank, 50);
     move(0, "q");
     forge("p", 0, 2, 10);
     begin(1, "q");
-    for (const amount of [140, 40, 40]) forge("p", 1, 2, amount);
-    expect([linked.balance("q", 0), linked.balance("hub", 1)]).toEqual([100, -50]);
+    for (const amount of [40, 40]) forge("p", 1, 2, amount);
+    expect([linked.balance("q", 0), linked.balance("q", 1), linked.balance("hub", 1)]).toEqual([100, 100, -50]);
     expect(finish(1, "q")).toMatch(/owes more in p/);
   });
 

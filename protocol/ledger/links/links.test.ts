@@ -555,7 +555,6 @@ describe("moves", () => {
     linked.now += 60_000;
     linked.relayAll();
     expect(linked.govern("hub", move("q"))).toBe("");
-    linked.relay("hub", "q");
     expect(linked.balance("q", 0)).toBe(100);
   });
 });
@@ -571,7 +570,7 @@ describe("moves and restores", () => {
     linked.relink("p");
     linked.relayAll();
     expect(pay(linked, "p", 0, 1, 1)).toBe("not-home");
-    expect(linked.balance("hub", 0)).toBe(100);
+    expect(linked.balance("q", 0)).toBe(100);
   });
 
   test("a departure counts no more once its chain is lost, because the restored one has other heights", () => {

@@ -137,6 +137,15 @@ const everSent = (total: bigint): number => (total < -maxBalance ? maxBalance : 
 
 const unlessEmpty = <T extends object>(record: T) => (Object.keys(record).length > 0 ? record : undefined);
 
+/** The hub keeps a moving bank's money until its old home has reported what it owes there, and that is booked. */
+function mayOweOldHome({ links, institutions }: LinkedState, account: number, index: number): boolean {
+  const bank = institutions[index]!;
+  const link = isMoving(bank) ? links.all.find(({ name }) => isLeaving(bank, name)) : undefined;
+  return (
+    link !== undefined && (link.departures?.[index]?.moves !== bank.moves || link.disputed?.[account] !== undefined)
+  );
+}
+
 /**
  * Sweeps the free money, overdrafts and debts of banks that pay elsewhere towards their homes: from a shard always through
  * the hub.
@@ -153,8 +162,12 @@ export function sweep(book: SweepBook, state: LinkedState): Link[] {
     const bank = state.institutions[columns.institution[account]!]!;
     const free = book.freeOf(account);
     if (free === 0 || homeOf(bank) === nameOf(state)) continue;
-    // The hub keeps a moving bank's balance, because it may have to repay the old home.
-    const stays = shard ? free < 0 && keepsDebts : isMoving(bank);
+    // A moving bank's debt stays at the hub, where money that comes later repays it. Its money goes on before the
+    // move ends, so that a hub which is restored to then has given the new home what the bank has spent there.
+    const stays =
+      free < 0
+        ? keepsDebts || (!shard && isMoving(bank))
+        : !shard && mayOweOldHome(state, account, columns.institution[account]!);
     if (!stays) byLink.get(shard ?? homeOf(bank))?.push(account);
   }
   return all.map((link) => {

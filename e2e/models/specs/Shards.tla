@@ -152,7 +152,7 @@ AtShard(s, c, m) ==
       riseWaits(b) == /\ row[b].home = s
                       /\ \/ m.unsure /\ Mutant # "credits-from-an-unsure-hub"
                          \/ keeps(b) /\ Mutant # "credits-before-the-hub-has-the-move"
-      fallWaits(b) == pays(b) /\ (m.unsure \/ keeps(b)) /\ (PaysOn(s, b) \/ Mutant = "arrives-without-its-debt")
+      fallWaits(b) == pays(b) /\ m.unsure /\ (PaysOn(s, b) \/ Mutant = "arrives-without-its-debt")
       amount(b) == CASE due(b) >= 0 -> IF riseWaits(b) THEN 0 ELSE due(b)
                      [] DebtsStay -> IF row[b].home = s THEN 0 ELSE Max(due(b), -Max(0, Free(c, b)))
                      [] OTHER -> IF fallWaits(b) \/ Mutant = "shard-takes-no-debt" THEN 0 ELSE due(b)

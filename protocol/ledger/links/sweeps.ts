@@ -73,7 +73,7 @@ export function followHub(book: SweepBook, before: LinkedState, state: LinkedSta
     const isBehind = outbox.unsure || link.ahead?.[bank];
     if (due > 0 && isBehind && homeOf(state.institutions[bank]!) === link.name) continue;
     // Its fall may be money that it will get again. But a bank must not start in its new home without its debt.
-    if (due < 0 && isBehind && paysIn(before) && paysIn(state)) continue;
+    if (due < 0 && outbox.unsure && paysIn(before) && paysIn(state)) continue;
     const amount = book.book(account, due);
     received[account]! += BigInt(amount);
     if (amount !== due) withheld = true;

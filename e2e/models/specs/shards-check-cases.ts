@@ -1,5 +1,4 @@
 /** The checks of `Shards.tla`. Each world is small, and has the mutants of the rules that it needs. */
-import type { Check } from "./tla-model-check-cases.ts";
 
 /** The model's constants, which it explains. */
 const quietWorld = {
@@ -34,7 +33,7 @@ function checksOf(
   what: string,
   world: Partial<typeof quietWorld>,
   mutants: Readonly<Record<string, (typeof invariants)[number]>>,
-): Check[] {
+) {
   const constants = Object.entries({ ...quietWorld, ...world })
     .map(([name, value]) => `${name} = ${renderValue(value)}`)
     .join(" ");
@@ -48,7 +47,7 @@ function checksOf(
 
 const anyChain = ["h", "p", "q"];
 
-export const shardsChecks: readonly Check[] = [
+export const shardsChecks = [
   ...checksOf(
     "a receiver moves into its payer's shard, and any chain is restored",
     { Messages: ["a1"], Movers: ["B"], Targets: ["p"], Restorable: anyChain },

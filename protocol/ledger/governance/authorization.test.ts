@@ -88,6 +88,7 @@ describe("the operator of the only site", () => {
       { kind: "require-second-keys" },
       { kind: "set-link", name: "p", peer: peerOf({ config: chain.ledger.epochConfig, time: 1 }) },
       { kind: "set-home", bics: [bic], home: "hub" },
+      { kind: "retire-link", name: "p" },
       { kind: "set-members", members: chain.genesis.members },
       { kind: "set-learners", learners: [] },
       opening(),

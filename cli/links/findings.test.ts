@@ -38,10 +38,7 @@ function start() {
       swarm: name,
       chainId: state.chainId,
       links: state.links,
-      banks: state.institutions.map(({ bic, home, moves = 0, formerHomes }) => {
-        const { name: from, leftAt } = formerHomes?.at(-1) ?? {};
-        return { bic, home, moves, from, leftAt };
-      }),
+      banks: state.institutions.map(({ bic, home, moves = 0, formerHomes }) => ({ bic, home, moves, formerHomes })),
       accounts: rows.map(({ institution, currency, name }) => ({ bic: institution, currency, name })),
       restores: restores.get(name) ?? [],
     };
@@ -259,6 +256,21 @@ test("a move that a restored hub repeats asks for no checkpoint until its first 
   const reader = { chain: async () => ({ ...view("hub"), links: settled }) };
   const outcome = await finishMove({ reader, deadline: 0 } as unknown as Steps, family(), [bank], "q");
   expect(outcome).toMatchObject({ reason: expect.stringContaining("Waiting for the hub to settle") });
+});
+
+test.each([
+  { at: "p", change: { disputed: { 0: 0 } }, waitsFor: /owes more in p/ },
+  { at: "q", change: { disputed: { 0: 0 } }, waitsFor: /owes more in q/ },
+  { at: "q", change: { recovering: true }, waitsFor: /the links to recover/ },
+] as const)("a move takes no second step with $change at $at", async ({ at, change, waitsFor }) => {
+  const { linked, view, family } = start();
+  expect(linked.govern("hub", { kind: "set-home", bics: [bank], home: "q", moving: true })).toBe("");
+  linked.relayAll();
+  const hub = view("hub");
+  const all = hub.links!.all.map((link) => (link.name === at ? { ...link, ...change } : link));
+  const reader = { chain: async () => ({ ...hub, links: { ...hub.links, all } }) };
+  const outcome = await finishMove({ reader, deadline: 0 } as unknown as Steps, family(), [bank], "q");
+  expect(outcome).toMatchObject({ code: exitCodes.timeout, reason: expect.stringMatching(waitsFor) });
 });
 
 test("a bank does not move to a home without its residency zone", () => {

@@ -6,19 +6,15 @@ import { listLostMoves } from "../../protocol/ledger/links/recovery.ts";
 import { isUnused } from "../../protocol/ledger/links/retirement.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
-import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
+import { type Home, homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { findLink, type Link, type Links } from "../../protocol/ledger/state/links/state.ts";
 import { decodeTotals, unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import type { Flow } from "./json-output-schemas.ts";
 
-export interface Bank {
+export interface Bank extends Home {
   readonly bic: string;
-  readonly home?: string | undefined;
   readonly moves: number;
-  /** The home that it left last, and the hub's block time of the newest step. */
-  readonly from?: string | undefined;
-  readonly leftAt?: number | undefined;
 }
 
 export interface ChainView {
@@ -61,12 +57,8 @@ export function renewalOf(receiver: ChainView, sender: ChainView, now: number): 
 /** Returns whether the hub has a link of that name which has never carried money, or led to a bank's home. */
 export function isUnusedAt({ links, banks }: ChainView, name: string): boolean {
   const link = findLink(links, name);
-  const places = banks.map(({ home, from }) => ({
-    home,
-    formerHomes: from ? [{ name: from, leftAt: 0, height: 0 }] : [],
-  }));
   // A restored hub may have lost the link's use.
-  return link !== undefined && !link.unheard && !link.retired && isUnused(link, places);
+  return link !== undefined && !link.unheard && !link.retired && isUnused(link, banks);
 }
 
 /** Returns why the two chains must not be linked; "" if they may. */
@@ -206,7 +198,9 @@ export const findLostAccounts = ({ hub, shards }: Family) =>
 export const findLostBanks = ({ hub, shards }: Family) =>
   shards.flatMap(({ name: shard, banks }) =>
     banks.flatMap((bank, index) =>
-      hub.banks[index]?.bic === bank.bic ? [] : { shard, index, bic: bank.bic, home: bank.from ?? homeOf(bank) },
+      hub.banks[index]?.bic === bank.bic
+        ? []
+        : { shard, index, bic: bank.bic, home: bank.formerHomes?.at(-1)?.name ?? homeOf(bank) },
     ),
   );
 

@@ -2,6 +2,7 @@
 import { apiVersion } from "../../operator/api/common.ts";
 import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
+import { checkMoveEnd } from "../../protocol/ledger/links/move-end.ts";
 import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { findLink } from "../../protocol/ledger/state/links/state.ts";
@@ -122,7 +123,9 @@ export async function finishMove(steps: Steps, family: Family, bics: string[], t
     if (hub.kind === "failed") return hub;
     const moving = banksAt(hub, bics).filter(isMoving);
     const heights = new Map([[hubName, hub.links?.movedAt ?? 0]]);
-    for (const { bic, moves, from = hubName, leftAt = 0 } of moving) {
+    for (const bank of moving) {
+      const { bic } = bank;
+      const { name: from = hubName, leftAt = 0 } = bank.formerHomes?.at(-1) ?? {};
       // Banks are read as executed, links as settled. A restored hub may know the departure before it repeats the step.
       if ((hub.links?.sweptAt ?? 0) < leftAt) return waiting(`the hub to settle the move of ${bic}`);
       const link = findLink(hub.links, from);
@@ -130,13 +133,11 @@ export async function finishMove(steps: Steps, family: Family, bics: string[], t
       // The departure's height would be that of a lost chain.
       if (link && old && link.peer.chainId !== old.chainId)
         return failed(exitCodes.refused, `The hub does not trust the chain of ${from}. Run swarm link renew first.`);
-      const departure = (from === hubName ? hub.links : link)?.departures?.[indexAt(hub, bic)];
-      if (departure?.moves !== moves)
-        return waiting(`${bic} to leave ${from}, which ${old ? "first ends its holds" : "does not answer"}`);
-      if (Object.values(link?.disputed ?? {}).includes(indexAt(hub, bic)))
-        return waiting(`${bic} to repay ${from}, where it owes more than its debit cap allowed (see swarm link audit)`);
-      if (hub.links?.awaitsShards || findLink(hub.links, to)?.recovering) return awaitRecovery(hub);
-      heights.set(from, Math.max(departure.height, heights.get(from) ?? 0));
+      const move = checkMoveEnd(hub.links, bank, indexAt(hub, bic));
+      if (move.kind === "departed") heights.set(from, Math.max(move.departure.height, heights.get(from) ?? 0));
+      else if (move.kind === "recovering") return awaitRecovery(hub);
+      else if (move.kind === "disputed") return waiting(`${bic}, which ${move.reason} (see swarm link audit)`);
+      else return waiting(`${bic} to leave ${from}, which ${old ? "first ends its holds" : "does not answer"}`);
     }
     return { kind: "departed", names: moving.map(({ bic }) => bic), heights } as const;
   });

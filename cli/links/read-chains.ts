@@ -155,8 +155,11 @@ async function readDirectory(settlement: SettlementClient) {
       bic,
       home,
       moves,
-      from: formerHomes.at(-1)?.name,
-      leftAt: Number(formerHomes.at(-1)?.leftAt ?? 0),
+      formerHomes: formerHomes.map(({ name, leftAt, height }) => ({
+        name,
+        leftAt: Number(leftAt),
+        height: Number(height),
+      })),
     })),
     accounts: accounts.map(({ institution, currency, name }) => ({
       bic: institutions[institution]?.bic ?? "",

@@ -1,6 +1,6 @@
 /** `swarm link retire`. The ledger decides; this asks first, so that no governor signs what the hub would refuse. */
 import { awaitsWord, checkMoneyLeft } from "../../protocol/ledger/links/retirement.ts";
-import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
+import { homeOf, isLeaving } from "../../protocol/ledger/state/links/homes.ts";
 import { openLinks } from "../../protocol/ledger/state/links/state.ts";
 import { failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
@@ -40,7 +40,7 @@ export function findTies({ hub, shards }: Family, name: string, assumeNothingLos
   const link = openLinkOf(hub, name)!;
   const residents = [hub, ...shards.filter((shard) => shard.name === name)]
     .flatMap(({ banks }) => banks)
-    .filter((bank) => homeOf(bank) === name || (isMoving(bank) && bank.from === name));
+    .filter((bank) => homeOf(bank) === name || isLeaving(bank, name));
   const bics = [...new Set(residents.map(({ bic }) => bic))];
   const money = checkMoneyLeft(link);
   const isAwaited = awaitsWord(hub.links, link) && !assumeNothingLost;

@@ -21,16 +21,9 @@ import {
 } from "../state/links/state.ts";
 import { findInstitution } from "../state/lookup.ts";
 import { checkDirectory } from "./directory.ts";
+import { checkMoveEnd } from "./move-end.ts";
 import { takeMovedShares } from "./moved-shares.ts";
-import {
-  checkRecovered,
-  chooseReport,
-  followsRestore,
-  lostMovesOf,
-  type ReportedMove,
-  recovered,
-  recoveryWith,
-} from "./recovery.ts";
+import { checkRecovered, chooseReport, lostMovesOf, type ReportedMove, recovered, recoveryWith } from "./recovery.ts";
 import { isUnused, retireLink } from "./retirement.ts";
 import { checkAdditions } from "./roster.ts";
 
@@ -55,20 +48,27 @@ function setLink(
   const other = openLinks(links).find((link) => link.name !== name && link.peer.chainId === peer.chainId);
   if (other) return refuse(`that chain is linked as ${other.name}`);
   const known = findLink(links, name);
-  const old = { ...(known ?? newLink(name, peer)), retired: undefined };
+  const old = known ?? newLink(name, peer);
+  const isHub = !links.shard;
   // The restore may have lost this link, or its reopening.
-  const mayHaveLost = !links.shard && isRestored && (!known || known.retired);
-  if (assumeNothingLost || mayHaveLost)
-    Object.assign(old, { unheard: assumeNothingLost ? undefined : true, lost: undefined });
+  const mayHaveLost = isHub && isRestored && (!known || known.retired !== undefined);
   // A restored chain uses heights again, and keys that were trusted by mistake may have signed any height.
   const keepsKey = old.peer.members.some(({ blsKey }) => peer.members.some((member) => member.blsKey === blsKey));
-  const isKnown = old.peer.chainId === peer.chainId && keepsKey;
-  const { height, departures } = isKnown ? old : newLink(name, peer);
-  // New keys alone are no restore, or a shard could take back all that it has paid by rotating them.
-  if (!links.shard && old.peer.chainId !== peer.chainId) old.undoes = true;
-  const outbox = { ...old.outbox, to: peer.chainId };
-  const recovery = assumeNothingLost && !links.shard ? recovered : (!isKnown || mayHaveLost) && recoveryWith(state);
-  const link = { ...old, ...recovery, peer, height, departures, credit: { ...old.credit, ...credit }, outbox };
+  const isSameChain = old.peer.chainId === peer.chainId;
+  const isKnown = isSameChain && keepsKey;
+  const link: Link = {
+    ...old,
+    peer,
+    retired: undefined,
+    credit: { ...old.credit, ...credit },
+    outbox: { ...old.outbox, to: peer.chainId },
+    ...(!isKnown && { height: 0, departures: undefined }),
+    // New keys alone are no restore, or a shard could take back all that it has paid by rotating them.
+    ...(isHub && !isSameChain && { undoes: true }),
+    ...(mayHaveLost && { unheard: true, lost: undefined }),
+    ...(assumeNothingLost && { unheard: undefined, lost: undefined }),
+    ...(isHub && assumeNothingLost ? recovered : (!isKnown || mayHaveLost) && recoveryWith(state)),
+  };
   // The whole directory of another hub shows which moves it has lost.
   const next = withLink(isKnown ? links : { ...links, pages: undefined }, link);
   return next.all.length > maxLinks ? refuse(`a hub has at most ${maxLinks} links`) : grant({ ...state, links: next });
@@ -124,25 +124,13 @@ function repeatMove(state: ChainState, bank: InstitutionState, lost: ReportedMov
   return { ...leave(before, move.from, home, time), moves: move.moves - 1 };
 }
 
-const isDisputed = (link: Link | undefined, bank: number) => Object.values(link?.disputed ?? {}).includes(bank);
-
 function finishMove(state: ChainState, bank: InstitutionState, index: number, home: string, time: number) {
-  const { links } = state;
   const { formerHomes = [] } = bank;
   const name = formerHomes.at(-1)?.name;
   if (!name || !isMoving(bank) || homeOf(bank) !== home) return `is not moving to ${home}`;
-  const departure = (name === hubName ? links : findLink(links, name))?.departures?.[index];
-  if (!departure || departure.moves !== bank.moves) return `may still pay in ${name}, which has not confirmed the move`;
-  // The bank must start with all its debts. A silent shard may know one, and none crosses a link that recovers.
-  const unsure = checkRecovered(state);
-  if (unsure) return `cannot start in ${home}, because ${unsure}`;
-  const target = findLink(links, home);
-  if (target && followsRestore(links!, target))
-    return `cannot start in ${home}, whose link still recovers from a restore`;
-  const unpaid = [...formerHomes, { name: home }].find((each) => isDisputed(findLink(links, each.name), index));
-  if (unpaid)
-    return `owes more in ${unpaid.name} than its debit cap allowed: fund it, or raise that cap until the move has ended`;
-  const { height, share: movedShare } = departure;
+  const move = checkMoveEnd(state.links, bank, index);
+  if (move.kind !== "departed") return move.reason;
+  const { height, share: movedShare } = move.departure;
   return { ...bank, movedShare, formerHomes: formerHomes.with(-1, { name, leftAt: time, height }) };
 }
 

@@ -79,7 +79,7 @@ export const reportRecovery = ({ shard, awaitsShards }: Links, { recovering, ahe
     : { heard: recovering || awaitsShards ? undefined : (true as const), unsure: awaitsShards };
 
 /** Returns why a restored hub cannot yet tell where banks pay; "" if it can. */
-export function checkRecovered({ links }: ChainState): string {
+export function checkRecovered({ links }: Pick<ChainState, "links">): string {
   if (!links?.awaitsShards) return "";
   const names = links.all.flatMap(({ name, recovering }) => (recovering ? name : [])).join(", ");
   return `the restored hub waits for ${names}: renew the links, and repeat the moves that it has lost`;

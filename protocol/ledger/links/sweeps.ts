@@ -70,8 +70,8 @@ export function followHub(book: SweepBook, before: LinkedState, state: LinkedSta
     // Without the whole directory, an index may name another account than the hub means.
     if (due > 0 && link.recovering) continue;
     // A restored hub's rise may be a debt that it has lost, and will get again once it has the bank's move.
-    const isBehind = outbox.unsure || link.ahead?.[bank];
-    if (due > 0 && isBehind && homeOf(state.institutions[bank]!) === link.name) continue;
+    const hubMayLackMove = outbox.unsure || link.ahead?.[bank] !== undefined;
+    if (due > 0 && hubMayLackMove && homeOf(state.institutions[bank]!) === link.name) continue;
     // Its fall may be money that it will get again. But a bank must not start in its new home without its debt.
     if (due < 0 && outbox.unsure && paysIn(before) && paysIn(state)) continue;
     const amount = book.book(account, due);
@@ -137,13 +137,18 @@ const everSent = (total: bigint): number => (total < -maxBalance ? maxBalance : 
 
 const unlessEmpty = <T extends object>(record: T) => (Object.keys(record).length > 0 ? record : undefined);
 
-/** The hub keeps a moving bank's money until its old home has reported what it owes there, and that is booked. */
-function mayOweOldHome({ links, institutions }: LinkedState, account: number, index: number): boolean {
+/** Returns whether the account of a bank that pays elsewhere keeps its free money, or its debt, for now. */
+function isHeldBack({ links, institutions }: LinkedState, account: number, index: number, isDebt: boolean): boolean {
+  // A shard with an old directory may take an arriving bank for a stranger, and the hub would refuse its debt.
+  if (links.shard) return isDebt && links.all[0]!.recovering === true;
   const bank = institutions[index]!;
-  const link = isMoving(bank) ? links.all.find(({ name }) => isLeaving(bank, name)) : undefined;
-  return (
-    link !== undefined && (link.departures?.[index]?.moves !== bank.moves || link.disputed?.[account] !== undefined)
-  );
+  if (!isMoving(bank)) return false;
+  // A moving bank's debt stays at the hub, where money that comes later repays it.
+  if (isDebt) return true;
+  // Its money stays until the old home has reported what it owes there, and that is booked. It goes on before the move
+  // ends, so that a hub which is restored to then has given the new home what the bank has spent there.
+  const old = links.all.find(({ name }) => isLeaving(bank, name));
+  return old !== undefined && (old.departures?.[index]?.moves !== bank.moves || old.disputed?.[account] !== undefined);
 }
 
 /**
@@ -156,19 +161,12 @@ export function sweep(book: SweepBook, state: LinkedState): Link[] {
   // Until a link has recovered, its ends may disagree on a bank's home, and what crossed it could go astray.
   const usable = all.filter((link) => shard || !followsRestore(state.links, link));
   const byLink = new Map(usable.map(({ name }) => [name, [] as number[]]));
-  // A shard with an old directory may take an arriving bank for a stranger, and the hub would refuse its debt.
-  const keepsDebts = shard && all[0]!.recovering;
   for (let account = 0; account < count; account++) {
-    const bank = state.institutions[columns.institution[account]!]!;
+    const index = columns.institution[account]!;
+    const bank = state.institutions[index]!;
     const free = book.freeOf(account);
     if (free === 0 || homeOf(bank) === nameOf(state)) continue;
-    // A moving bank's debt stays at the hub, where money that comes later repays it. Its money goes on before the
-    // move ends, so that a hub which is restored to then has given the new home what the bank has spent there.
-    const stays =
-      free < 0
-        ? keepsDebts || (!shard && isMoving(bank))
-        : !shard && mayOweOldHome(state, account, columns.institution[account]!);
-    if (!stays) byLink.get(shard ?? homeOf(bank))?.push(account);
+    if (!isHeldBack(state, account, index, free < 0)) byLink.get(shard ?? homeOf(bank))?.push(account);
   }
   return all.map((link) => {
     const swept = byLink.get(link.name);

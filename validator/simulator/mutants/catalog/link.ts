@@ -94,7 +94,7 @@ export const linkMutants: readonly Mutant[] = [
     "a restored hub forgives an overdraft",
     "the hub forgets an overdraft",
     sweeps,
-    "due > 0 && isBehind",
+    "due > 0 && hubMayLackMove",
     "false",
   ),
   foundInOrder(

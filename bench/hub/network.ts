@@ -259,9 +259,9 @@ export class Network {
     if (outbox === sent.outbox) return;
     provable.proof ??= proveHeight(ledger, height, provable.time - 1);
     const { proof } = provable;
-    const held = to.signed.ledger().state.links!.pages ?? [];
+    const { copy } = to.signed.ledger().state.links!;
     const build = () => {
-      const given = ledger.outboxProof(name, height, held)!;
+      const given = ledger.outboxProof(name, height, copy)!;
       const packet = encodePacket(given, { ...proof, ...ledger.stateProof(height, height) }, []);
       return buildPacketMessage(to.signed.chainId, packet);
     };

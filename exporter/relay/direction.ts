@@ -6,7 +6,7 @@ import { tryParseJson } from "../../lib/json.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { packetOf, stalePacketCode } from "../../protocol/codec/link-packet.ts";
 import { checkMessage } from "../../protocol/codec/payment-message.ts";
-import { decodeIndex } from "../../protocol/ledger/links/directory.ts";
+import { type CopyProgress, decodeIndex } from "../../protocol/ledger/links/directory.ts";
 import { readPacket } from "../../protocol/ledger/links/packet.ts";
 import { findLink, type Link, linksSchema, maxLinks, outboxHash } from "../../protocol/ledger/state/links/state.ts";
 import { relayIntervalMs } from "../../protocol/ledger/state/links/timing.ts";
@@ -42,7 +42,7 @@ const readEnd = (ask: Ask, name: string) =>
       validator: source.name,
       chainId: answer.chainId,
       link: findLink(links, name),
-      pages: links?.pages ?? [],
+      copy: links?.copy,
       intervalMs: Math.min(answer.relayIntervalMs, relayIntervalMs(maxLinks)),
     };
   });
@@ -50,16 +50,21 @@ const readEnd = (ask: Ask, name: string) =>
 type End = Awaited<ReturnType<typeof readEnd>>;
 
 /** Returns undefined if the outbox is the known one. Believes only the packet itself, which the receiver will verify. */
-const fetchPacket = ({ sender, name }: DirectionOptions, link: Link, held: readonly string[], knownOutbox: string) =>
+const fetchPacket = ({ sender, name }: DirectionOptions, link: Link, copy: CopyProgress, knownOutbox: string) =>
   sender(async ({ settlement }, options) => {
-    const request = { name, fromEpoch: BigInt(link.peer.epoch), heldPages: held.join(" "), knownOutbox };
+    const progress = copy && {
+      heldPages: copy.pages.join(" "),
+      revision: BigInt(copy.revision),
+      rowsRead: copy.rowsRead,
+    };
+    const request = { name, fromEpoch: BigInt(link.peer.epoch), ...progress, knownOutbox };
     const { message } = await settlement.getPacket(request, options);
     if (message.length === 0) return undefined;
     const checked = checkMessage(message);
     const packet = checked.kind === "ok" ? readPacket(packetOf(checked.value)) : undefined;
     if (packet?.kind !== "packet") throw new Error("its packet is malformed");
     const { chainId, rootHeight: height } = packet.proof.header;
-    const pages = decodeIndex(packet.index)?.map(([hash]) => hash) ?? [];
+    const pages = decodeIndex(packet.index)?.pages.map(([hash]) => hash) ?? [];
     return { message, chainId, height, pages, outbox: toHex(outboxHash(packet.outbox)) };
   });
 
@@ -74,7 +79,7 @@ async function explain({ sender, name }: DirectionOptions, { peer }: Link, error
 }
 
 function lacksPages(end: End, { pages }: Fetched): boolean {
-  const held = new Set(end.pages);
+  const held = new Set(end.copy?.pages);
   return !pages.every((hash) => held.has(hash));
 }
 
@@ -111,7 +116,7 @@ export function createDirection(options: DirectionOptions): () => Promise<void> 
     if (!kept) monitor.read(end.validator, link);
     if (!link) throw new Error(notOpened);
     const known = knownOutbox(end, link);
-    const packet = await fetchPacket(options, link, end.pages, known).catch((error) => explain(options, link, error));
+    const packet = await fetchPacket(options, link, end.copy, known).catch((error) => explain(options, link, error));
     if (!packet) {
       if (accepted && link.height >= accepted.height) idle = kept ?? { end, until: now() + idleReadMs };
       return;

@@ -25,6 +25,7 @@ import { forfeitSlashedWeight } from "./governance/sites/changes.ts";
 import { createGovernanceAdmission, type GovernanceAdmission } from "./governance-admission.ts";
 import { checkCounts, checkInvariants } from "./invariants.ts";
 import { adoptGovernors } from "./links/adoption.ts";
+import type { CopyProgress } from "./links/directory.ts";
 import { LinkExecution } from "./links/execution.ts";
 import type { PacketVerdict } from "./links/judgement.ts";
 import type { OutboxProof } from "./links/packet.ts";
@@ -86,8 +87,8 @@ export interface SettlementLedger extends Ledger, GovernanceAdmission, ShareQuer
   directoryProof(rootHeight: number, known: Uint8Array): DirectoryProof | undefined;
   /** Returns the accounts under the root at a recent height. Undefined for heights before the first call: ask again. */
   balancesProof(rootHeight: number): BalancesProof | undefined;
-  /** Returns a link's outbox under the root at a recent height. `held`: the directory's pages that the receiver has. */
-  outboxProof(name: string, rootHeight: number, held: readonly string[]): OutboxProof | undefined;
+  /** Returns a link's outbox under the root at a recent height. `copy`: the receiver's copy of the directory. */
+  outboxProof(name: string, rootHeight: number, copy: CopyProgress): OutboxProof | undefined;
   /** Returns what the next block would make of a link's packet. */
   judgePacket(packet: PaymentMessage): PacketVerdict;
   /** Returns governance and coverage under the root at a recent height; undefined if memory no longer reaches it. */
@@ -300,7 +301,7 @@ export function openLedger(
       return config;
     },
     ...recentProofs,
-    outboxProof: (name, rootHeight, held) => proveLink(name, rootHeight, held, links.directory),
+    outboxProof: (name, rootHeight, copy) => proveLink(name, rootHeight, copy, links.directory),
     judgePacket: (packet) => links.judge(state, packet, time),
     snapshot: () => {
       assert(!current, "a snapshot is taken between blocks");

@@ -5,6 +5,7 @@ import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { MerkleTree } from "../codec/merkle.ts";
 import type { Digest } from "../consensus/types.ts";
 import { canonicalJson } from "./canonical-json.ts";
+import type { CopyProgress } from "./links/directory.ts";
 import type { LinkExecution } from "./links/execution.ts";
 import { proveOutbox } from "./links/packet.ts";
 import type { CertifiedComponents } from "./proofs/chain-report-verification.ts";
@@ -84,15 +85,15 @@ export function createRecentStates(
   const owners = createAccountOwners(accounts);
   const undoLog = createAccountUndoLog(accounts);
   return {
-    /** `directoryOf`: finds a hub's directory by its hash. `held`: the pages that the receiver has. */
-    proveLink(name: string, rootHeight: number, held: readonly string[], directoryOf: LinkExecution["directory"]) {
+    /** `directoryOf`: finds a hub's directory by its hash. `copy`: the receiver's. */
+    proveLink(name: string, rootHeight: number, copy: CopyProgress, directoryOf: LinkExecution["directory"]) {
       const then = recent.get(rootHeight);
       const links = then?.state.links;
       const position = links?.all.findIndex((link) => link.name === name) ?? -1;
       const directory = directoryOf(links?.all[position]?.outbox.directory);
       if (!links || position < 0 || (!links.shard && !directory)) return undefined;
       const component = { accounts: then.money, accountsPath: componentPath(then.tree, "accounts") };
-      return proveOutbox(links, position, component, directory, held);
+      return proveOutbox(links, position, component, directory, copy);
     },
     /** Computes the state's tree, keeps it, and returns its root. */
     record(state: ChainState, position: Position): Digest {

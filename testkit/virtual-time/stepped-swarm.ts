@@ -205,7 +205,7 @@ export class SteppedSwarm {
     // Only a later header proves the outbox.
     await sender.pass(time);
     await receiver.pass(time);
-    const query = { name: from === hubName ? to : from, fromEpoch: 0, heldPages: [], knownOutbox: "" };
+    const query = { name: from === hubName ? to : from, fromEpoch: 0, copy: undefined, knownOutbox: "" };
     const { message } = sender.validator.services.packet(query) ?? assert.fail(`${from} has no packet`);
     const { validator } = receiver;
     const result = await validator.settleAlone(() => validator.services.submit(message, undefined, ""));

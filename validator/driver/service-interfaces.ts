@@ -17,6 +17,7 @@ import type {
   Observation,
   VoteKind,
 } from "../../protocol/consensus/types.ts";
+import type { CopyProgress } from "../../protocol/ledger/links/directory.ts";
 import type { MessageOutcome } from "../../protocol/ledger/payments/message-outcome.ts";
 import type { WaitState } from "../../protocol/ledger/payments/pending/wait-state.ts";
 import type { ShareUse } from "../../protocol/ledger/payments/shares/meter.ts";
@@ -279,9 +280,9 @@ export interface AccountState extends AccountLabel, MoneySettings {
 
 export interface PacketQuery {
   readonly name: string;
-  /** The epoch whose set the receiver trusts, and the pages of the directory that it has. */
+  /** The epoch whose set the receiver trusts, and how far it has copied the directory. */
   readonly fromEpoch: number;
-  readonly heldPages: readonly string[];
+  readonly copy: CopyProgress;
   /** The hash of an outbox that needs no packet, hexadecimal; "" for none. */
   readonly knownOutbox: string;
 }

@@ -12,7 +12,7 @@ import { mapAmounts, mapFlags, mapLimits } from "../state/accounts/settings.ts";
 import { calendarPlanSchema } from "../state/business-days.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { accountSchema, genesisSchema } from "../state/genesis.ts";
-import { encodeJson, governorsSchema, hashSchema } from "../state/links/state.ts";
+import { type DirectoryCopy, encodeJson, governorsSchema, hashSchema } from "../state/links/state.ts";
 import { institutionStateSchema } from "../state/state-schema.ts";
 
 const first = z.int().nonnegative();
@@ -29,8 +29,12 @@ export type AccountRow = z.output<typeof accountSchema>;
 
 export const decodePage = (bytes: Uint8Array): Page | undefined => pageSchema.safeParse(parseCanonicalJson(bytes)).data;
 
-/** Each page's hash and size in bytes, in the order in which they are adopted. */
-const indexSchema = z.array(z.tuple([hashSchema, first]));
+const indexSchema = z.strictObject({
+  /** Grows with each new bank, new account and step of a move. Only governors can bring those about. */
+  revision: first,
+  /** In the order of adoption: each page's hash, its size in bytes, and the number of rows up to its end. */
+  pages: z.array(z.tuple([hashSchema, first, first])),
+});
 export type PageIndex = z.output<typeof indexSchema>;
 
 export const decodeIndex = (bytes: Uint8Array) => indexSchema.safeParse(parseCanonicalJson(bytes)).data;
@@ -108,26 +112,48 @@ export function checkDirectory(before: ChainState, state: ChainState, opened: re
 
 export function buildDirectory(state: ChainState, accounts: Accounts): Directory {
   const rows = Array.from({ length: accounts.count }, (_, index) => accountRowOf(state, accounts, index));
-  const encoded = [
+  const all: { readonly kind: string; readonly rows?: readonly object[] }[] = [
     termsPage(state),
     ...paginate("institutions", state.institutions),
     ...paginate("accounts", rows),
     ...calendarPages(state.calendars),
-  ].map(encodeJson);
-  const pages = new Map(encoded.map((bytes) => [hashOf(bytes), bytes]));
-  const index: PageIndex = [...pages].map(([hash, bytes]) => [hash, bytes.length]);
+  ];
+  const revision = state.institutions.reduce((sum, { moves = 0 }) => sum + 1 + moves, accounts.count);
+  const index: PageIndex = { revision, pages: [] };
+  const pages = new Map<string, Uint8Array>();
+  let end = 0;
+  for (const page of all) {
+    const bytes = encodeJson(page);
+    const hash = hashOf(bytes);
+    end += page.rows?.length ?? 1;
+    pages.set(hash, bytes);
+    index.pages.push([hash, bytes.length, end]);
+  }
   return { hash: hashOf(encodeJson(index)), index, pages };
 }
 
-/** Returns the pages that a packet has to carry to a shard with these: the first that it lacks, as many as fit. */
-export function pagesDue(index: PageIndex, held: readonly string[]): readonly string[] {
-  const known = new Set(held);
+/** What the sender of a packet has to know of the shard's copy; undefined before the first packet. */
+export type CopyProgress = Omit<DirectoryCopy, "begunAt"> | undefined;
+
+/**
+ * Returns the pages that a packet has to carry to a shard, and how many rows its pass has read afterwards: 0 if the packet
+ * ends the pass. A pass goes through the directory once, and takes the pages that the shard lacks, as many at a time as
+ * fit. What changes behind it waits for the next pass, so banks that keep changing cannot hold back the rows after theirs.
+ * A new revision starts the pass again, because its rows have other numbers or may depend on earlier ones.
+ */
+export function pagesDue(index: PageIndex, copy: CopyProgress) {
+  const held = new Set(copy?.pages);
+  const from = copy?.revision === index.revision ? copy.rowsRead : 0;
   const due: string[] = [];
   let bytes = 0;
-  for (const [hash, size] of index.filter(([each]) => !known.has(each))) {
-    bytes += size;
-    if (bytes > maxPagesBytes && due.length > 0) break;
-    due.push(hash);
+  let rowsRead = from;
+  for (const [hash, size, end] of index.pages) {
+    if (end > from && !held.has(hash)) {
+      bytes += size;
+      if (bytes > maxPagesBytes && due.length > 0) return { due, beginsPass: from === 0, rowsRead };
+      due.push(hash);
+    }
+    rowsRead = end;
   }
-  return due;
+  return { due, beginsPass: from === 0, rowsRead: 0 };
 }

@@ -113,16 +113,17 @@ export class LinkExecution {
     return { state: sweeps.length > 0 ? withSweeps(state, book.issued, sweeps, this.accounts.count) : state, sweeps };
   }
 
-  private adopt(before: LinkedState, { directory, link, outbox }: TakenPacket, time: number): LinkedState {
+  private adopt(before: LinkedState, { directory, outbox }: TakenPacket, time: number): LinkedState {
     if (!directory) return before;
     const state = directory.pages.reduce((next, page) => adoptPage(next, this.accounts, page, time), before);
     followGovernance(this.table, before, state, time);
     const awaitsHub = directory.isWhole && outbox.heard ? undefined : state.links.awaitsHub;
     const all = [{ ...state.links.all[0]!, recovering: directory.isWhole ? undefined : (true as const) }];
     const shared = this.roster.sharedWith(state, outbox.size);
+    const { copy, completeAt } = directory;
     // The hub's time counts, so a packet that was held back is as old as it was. A clock that runs ahead gains nothing.
-    const directoryAt = directory.isWhole ? Math.min(link.time, time) : state.links.directoryAt;
-    return { ...state, links: { ...state.links, all, pages: directory.held, awaitsHub, shared, directoryAt } };
+    const directoryAt = completeAt === undefined ? state.links.directoryAt : Math.min(completeAt, time);
+    return { ...state, links: { ...state.links, all, copy, awaitsHub, shared, directoryAt } };
   }
 
   private credit(

@@ -70,7 +70,7 @@ function setLink(
     ...(isHub && assumeNothingLost ? recovered : (!isKnown || mayHaveLost) && recoveryWith(state)),
   };
   // The whole directory of another hub shows which moves it has lost.
-  const next = withLink(isKnown ? links : { ...links, pages: undefined }, link);
+  const next = withLink(isKnown ? links : { ...links, copy: undefined }, link);
   return next.all.length > maxLinks ? refuse(`a hub has at most ${maxLinks} links`) : grant({ ...state, links: next });
 }
 
@@ -239,7 +239,7 @@ function checkShardsHear({ links, governance, institutions }: ChainState, keys: 
 export function rereadGovernors(before: ChainState, state: ChainState): ChainState {
   const { links, governance } = state;
   const isChanged = governance.keys !== before.governance.keys || governance.threshold !== before.governance.threshold;
-  return links?.shard && isChanged ? { ...state, links: { ...links, pages: undefined } } : state;
+  return links?.shard && isChanged ? { ...state, links: { ...links, copy: undefined } } : state;
 }
 
 function checkLinkedSize({ institutions }: ChainState, accounts: Accounts, opened: number): string {

@@ -4,7 +4,7 @@ import { packetOf } from "../../codec/link-packet.ts";
 import type { PaymentMessage } from "../../codec/payment-message.ts";
 import { type Refused, refuse, type SignatureChecks } from "../proofs/validator-set-handover.ts";
 import type { Accounts } from "../state/accounts/accounts.ts";
-import { findLink, type Link, type Outbox } from "../state/links/state.ts";
+import { type DirectoryCopy, findLink, type Link, type Outbox } from "../state/links/state.ts";
 import { checkPages, type LinkedState } from "./adoption.ts";
 import { decodeIndex, decodePage, hashOf, type Page, pagesDue } from "./directory.ts";
 import { type Packet, readPacket, verifyPacket } from "./packet.ts";
@@ -16,8 +16,16 @@ export interface TakenPacket {
   /** With its trust, height and time moved on. */
   readonly link: Link;
   readonly outbox: Outbox;
-  /** From the hub: the pages to adopt, those held afterwards, and whether that is all of them. */
-  readonly directory?: { readonly pages: readonly Page[]; readonly held: string[]; readonly isWhole: boolean };
+  /** From the hub. */
+  readonly directory?: {
+    /** To adopt. */
+    readonly pages: readonly Page[];
+    readonly copy: DirectoryCopy;
+    /** Whether the shard then has the hub's banks, accounts and homes: it has ended a pass of this revision. */
+    readonly isWhole: boolean;
+    /** If the packet ends a pass: the hub's block time up to which the shard then has every change, ms. */
+    readonly completeAt: number | undefined;
+  };
 }
 
 /** `stale`: the packet may be genuine, but it brings nothing now. A newer one will. */
@@ -72,16 +80,23 @@ function judgeAccounts({ state, roster }: Receiver, { outbox, pages }: Packet, t
 function judgeDirectory({ state, accounts }: Receiver, packet: Packet, taken: TakenPacket): PacketVerdict {
   const index = hashOf(packet.index) === packet.outbox.directory ? decodeIndex(packet.index) : undefined;
   if (!index) return refuse("it lacks the index of the hub's directory");
-  const { pages: before = [] } = state.links;
-  const due = pagesDue(index, before);
+  const { copy: before } = state.links;
+  const { due, beginsPass, rowsRead } = pagesDue(index, before);
   const given = new Map(packet.pages.map((bytes) => [hashOf(bytes), bytes]));
-  const known = new Set([...before, ...due]);
-  const held = index.map(([hash]) => hash).filter((hash) => known.has(hash));
+  const known = new Set([...(before?.pages ?? []), ...due]);
+  const held = index.pages.map(([hash]) => hash).filter((hash) => known.has(hash));
   // Books read the accounts from the packet, so it has no page that stays unadopted.
   if (!due.every((hash) => given.has(hash)) || !given.keys().every((hash) => held.includes(hash)))
     return stale("it has other pages of the directory than those that are due");
   const pages = due.map((hash) => decodePage(given.get(hash)!));
   if (!pages.every((page) => page !== undefined)) return refuse("a page of the directory is malformed");
   const conflict = checkPages(state, accounts, pages);
-  return conflict ? refuse(conflict) : { ...taken, directory: { pages, held, isWhole: held.length === index.length } };
+  if (conflict) return refuse(conflict);
+  const { revision } = index;
+  const { time, recovering } = taken.link;
+  const copy = { pages: held, revision, rowsRead, begunAt: beginsPass ? time : before!.begunAt };
+  const endsPass = rowsRead === 0;
+  const isWhole = endsPass || (!recovering && before?.revision === revision);
+  const completeAt = held.length === index.pages.length ? time : endsPass ? copy.begunAt : undefined;
+  return { ...taken, directory: { pages, copy, isWhole, completeAt } };
 }

@@ -29,6 +29,7 @@ import {
 } from "../testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
 import { createSignedChain, memberNamed } from "../testing/signed-chain.ts";
+import { buildDirectory } from "./directory.ts";
 import { maxChecksPerBlock, maxChecksPerPacket } from "./execution.ts";
 
 let sent = 0;
@@ -145,7 +146,7 @@ describe("payments", () => {
     linked.execute("hub", [], actions);
     const { height } = linked.ledger("hub").executed;
     for (let i = 1; i < largeHub.recentStates; i++) linked.execute("hub");
-    expect(linked.ledger("hub").outboxProof("p0", height, [])).toBeDefined();
+    expect(linked.ledger("hub").outboxProof("p0", height, undefined)).toBeDefined();
     linked.execute("hub");
     expect(linked.ledger("hub").stateAt(height)).toBeUndefined();
   });
@@ -282,14 +283,8 @@ describe("governance", () => {
   test("a suspension arrives with the next packet, which cannot leave it out", () => {
     const linked = twoShards();
     linked.govern("hub", { kind: "suspend-institution", bic: bicOf(1) });
-    const everyPage = JSON.parse(
-      new TextDecoder().decode(linked.ledger("hub").outboxProof("p", linked.ledger("hub").executed.height, [])!.index),
-    );
-    const withoutPages = linked.packet(
-      "hub",
-      "p",
-      everyPage.map(([hash]: [string]) => hash),
-    );
+    const { index, pages } = buildDirectory(linked.ledger("hub").state, linked.ledger("hub").accounts);
+    const withoutPages = linked.packet("hub", "p", { pages: [...pages.keys()], revision: index.revision, rowsRead: 0 });
     expect(linked.execute("p", [withoutPages])).toEqual(["packet-stale"]);
     expect(linked.execute("p", [linked.packet("hub", "p")])).toEqual(["packet-taken"]);
     expect(pay(linked, "p", 0, 1, 1)).toBe("suspended");

@@ -42,7 +42,7 @@ const directoryOf = (linked: LinkedChains) => buildDirectory(linked.ledger("hub"
 /** Relays until each shard has every page. */
 function expectAdopted(linked: LinkedChains): void {
   for (const { name } of openLinks(linked.ledger("hub").state.links)) {
-    const held = () => linked.ledger(name).state.links!.pages;
+    const held = () => linked.ledger(name).state.links!.copy?.pages;
     // Neither time nor a change of validators is to be blamed for a refusal.
     linked.govern(name, { kind: "set-link", name, peer: linked.peer("hub") });
     for (let packets = 1; ; packets++) {
@@ -51,10 +51,10 @@ function expectAdopted(linked: LinkedChains): void {
       const verdict = linked.ledger(name).judgePacket(packet);
       expect(verdict.kind === "taken" ? "" : verdict.reason).toBe("");
       expect(linked.execute(name, [packet])).toEqual(["packet-taken"]);
-      if (held()!.length === directoryOf(linked).index.length) break;
+      if (held()!.length === directoryOf(linked).index.pages.length) break;
       expect(packets).toBeLessThan(20);
     }
-    expect(held()).toEqual(directoryOf(linked).index.map(([hash]) => hash));
+    expect(held()).toEqual(directoryOf(linked).index.pages.map(([hash]) => hash));
   }
 }
 

@@ -21,7 +21,7 @@ import {
   privateHash,
 } from "../state/links/state.ts";
 import { accountsHeadLength, coverageLeaf, provesComponent } from "../trees/state-root.ts";
-import { type Directory, decodePage, pagesDue } from "./directory.ts";
+import { type CopyProgress, type Directory, decodePage, pagesDue } from "./directory.ts";
 
 const parts = ["outbox", "rest", "place", "path", "accounts", "accountsPath", "index"] as const;
 
@@ -32,14 +32,14 @@ export interface OutboxProof extends Readonly<Record<(typeof parts)[number], Uin
 
 /**
  * Returns the proof of the link at this position. `component`: the accounts' component that commits to the links.
- * `held`: the pages that the receiver has.
+ * `copy`: the receiver's.
  */
 export function proveOutbox(
   links: Links,
   position: number,
   component: Pick<OutboxProof, "accounts" | "accountsPath">,
   directory: Directory | undefined,
-  held: readonly string[],
+  copy: CopyProgress,
 ): OutboxProof {
   const link = links.all[position]!;
   const tree = linksTree(links);
@@ -53,7 +53,7 @@ export function proveOutbox(
     place: place.finish(),
     path: merklePath(tree, position),
     index: directory ? encodeJson(directory.index) : new Uint8Array(0),
-    pages: directory ? pagesDue(directory.index, held).map((hash) => directory.pages.get(hash)!) : [],
+    pages: directory ? pagesDue(directory.index, copy).due.map((hash) => directory.pages.get(hash)!) : [],
   };
 }
 

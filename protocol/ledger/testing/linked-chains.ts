@@ -3,6 +3,7 @@ import { buildPacketMessage } from "../../codec/link-packet.ts";
 import { checkMessage, type PaymentMessage } from "../../codec/payment-message.ts";
 import { unwrap } from "../../codec/testing/unwrap.ts";
 import type { SettlementLedger } from "../block-execution.ts";
+import type { CopyProgress } from "../links/directory.ts";
 import { encodePacket } from "../links/packet.ts";
 import type { GenesisDocument } from "../state/genesis.ts";
 import type { ActionDocument } from "../state/governance/action.ts";
@@ -83,13 +84,13 @@ export class LinkedChains {
   packet(
     from: string,
     to: string,
-    held = this.ledger(to).state.links?.pages ?? [],
+    copy: CopyProgress = this.ledger(to).state.links?.copy,
     proof = this.proof(from),
   ): PaymentMessage {
     const ledger = this.ledger(from);
     const { height } = ledger.executed;
     const name = from === hubName ? to : from;
-    const given = ledger.outboxProof(name, height, held)!;
+    const given = ledger.outboxProof(name, height, copy)!;
     const packet = encodePacket(given, proof, []);
     const { peer } = ledger.state.links!.all.find((link) => link.name === name)!;
     return unwrap(checkMessage(buildPacketMessage(peer.chainId, packet)));

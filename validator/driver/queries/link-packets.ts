@@ -9,7 +9,7 @@ import type { ValidatorServices } from "../service-interfaces.ts";
 import type { Proofs } from "./settlement-proofs.ts";
 
 export function createPacketQuery(ledger: DriverContext["ledger"], proofs: Proofs): ValidatorServices["packet"] {
-  return ({ name, fromEpoch, heldPages, knownOutbox }) => {
+  return ({ name, fromEpoch, copy, knownOutbox }) => {
     const signed = proofs.settledHeader(fromEpoch);
     if (!signed) return undefined;
     const { rootHeight: height, time } = signed.header;
@@ -17,7 +17,7 @@ export function createPacketQuery(ledger: DriverContext["ledger"], proofs: Proof
     if (!link) return undefined;
     const outbox = toHex(outboxHash(link.outbox));
     if (outbox === knownOutbox) return { message: new Uint8Array(0), outbox, height, time };
-    const given = ledger().outboxProof(name, height, heldPages);
+    const given = ledger().outboxProof(name, height, copy);
     const state = ledger().stateProof(height, height);
     if (!given || !state) return undefined;
     const packet = encodePacket(given, { ...state, ...signed }, signed.handovers.map(encodeHandover));

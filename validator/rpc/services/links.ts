@@ -38,9 +38,10 @@ export function routeLinks(router: ConnectRouter, options: Options): void {
 
   router.rpc(
     SettlementService.method.getPacket,
-    calls.unary(({ name, fromEpoch, heldPages, knownOutbox }, context) => {
+    calls.unary(({ name, fromEpoch, heldPages, revision, rowsRead, knownOutbox }, context) => {
       requireReader(context);
-      const query = { name, fromEpoch: Number(fromEpoch), heldPages: heldPages.split(" "), knownOutbox };
+      const copy = { pages: heldPages.split(" "), revision: Number(revision), rowsRead };
+      const query = { name, fromEpoch: Number(fromEpoch), copy, knownOutbox };
       const packet = services().packet(query);
       if (!packet) throw retryLater(Code.Unavailable, "no settled header proves the outbox of such a link", 250);
       return { ...packet, height: BigInt(packet.height), time: BigInt(packet.time) };

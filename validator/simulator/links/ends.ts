@@ -65,7 +65,7 @@ export function bareEnd({ swarm, others }: HostileWorld, name: string): End {
     name,
     state: () => chain().ledger().state,
     anchor: () => peer(name, now()),
-    packet({ name: link, heldPages, knownOutbox }) {
+    packet({ name: link, copy, knownOutbox }) {
       const isIdle =
         chain().ledger().executed.height === (chain().genesis.restored?.height ?? 0) || chain().now() < now() - 60_000;
       if (isIdle || chain().ledger().state.links?.unswept) execute(name, now());
@@ -75,11 +75,7 @@ export function bareEnd({ swarm, others }: HostileWorld, name: string): End {
       if (!own) return undefined;
       const known = { outbox: toHex(outboxHash(own.outbox)), height, time: chain().now() };
       if (known.outbox === knownOutbox) return { ...known, message: new Uint8Array(0) };
-      const packet = encodePacket(
-        ledger.outboxProof(link, height, heldPages)!,
-        proveHeight(ledger, height, known.time),
-        [],
-      );
+      const packet = encodePacket(ledger.outboxProof(link, height, copy)!, proveHeight(ledger, height, known.time), []);
       return { ...known, message: buildPacketMessage(own.peer.chainId, packet) };
     },
     submit: (message) => void execute(name, now(), [unwrap(checkMessage(message))]),

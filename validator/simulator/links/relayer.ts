@@ -39,11 +39,10 @@ export function createRelayer({ swarm, dice }: HostileWorld, from: End, to: End,
     if (known?.peer.chainId !== from.state().chainId) return undefined;
     // What the receiver has withheld is booked only with a further packet, so the real relayer keeps sending too.
     const isCurrent = isTaken() && !known.withheld && known.time > trueTime(swarm.world) - dayMs;
-    const heldPages = to.state().links?.pages ?? [];
     const packet = from.packet({
       name,
       fromEpoch: known.peer.epoch,
-      heldPages,
+      copy: to.state().links?.copy,
       knownOutbox: isCurrent ? newest.outbox : "",
     });
     if (!packet?.message.length) return undefined;

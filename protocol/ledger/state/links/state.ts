@@ -127,6 +127,19 @@ const linkSchema = z.strictObject({
 });
 export type Link = z.output<typeof linkSchema>;
 
+/** How far a shard has copied the hub's directory, which it reads in passes (`links/directory.ts`). */
+const copySchema = z.strictObject({
+  /** The hashes of the pages that it has adopted. */
+  pages: z.array(hashSchema),
+  /** Of the newest index that it has seen. */
+  revision: count,
+  /** The rows that the present pass has read; 0 between passes. */
+  rowsRead: count,
+  /** The hub's block time in the first packet of the newest pass, ms. */
+  begunAt: count,
+});
+export type DirectoryCopy = z.output<typeof copySchema>;
+
 export const linksSchema = z.strictObject({
   /** This chain's name; absent at the hub. */
   shard: shardNameSchema.optional(),
@@ -141,13 +154,13 @@ export const linksSchema = z.strictObject({
   departures,
   /** Height of the newest block that began a move or added a departure. The move waits for a checkpoint with it. */
   movedAt: count.optional(),
-  /** At a shard: the hashes of the directory's pages that it has adopted. */
-  pages: z.array(hashSchema).optional(),
+  /** At a shard, from the first packet of its present hub on. */
+  copy: copySchema.optional(),
   /** At a shard whose restored hub lacks some of its banks or accounts: how many both have. */
   shared: rosterSize.optional(),
   /** The hub's new governors, who take over when the epoch closes. */
   governors: governorsSchema.optional(),
-  /** At a shard: the hub's block time, in ms, of the newest packet after which the directory was whole. */
+  /** At a shard: the hub's block time, in ms, up to which it has every change of the directory. */
   directoryAt: count.optional(),
   /** At a shard: the banks that its own governors have suspended, by index, and whether the hub has too. */
   suspensions: z.record(index, z.strictObject({ byHub: z.boolean() })).optional(),
@@ -188,7 +201,7 @@ export function restoredLinks(links: Links): Links {
     return { ...link, ...atHub, recovering: true, outbox };
   });
   return links.shard
-    ? { ...links, all, awaitsHub: true, pages: undefined, governors: undefined }
+    ? { ...links, all, awaitsHub: true, copy: undefined, governors: undefined }
     : { ...links, all, awaitsShards: openLinks(links).length > 0 || undefined };
 }
 

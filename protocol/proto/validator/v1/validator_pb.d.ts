@@ -110,6 +110,18 @@ export declare type GetPacketRequest = Message<"validator.v1.GetPacketRequest"> 
    * @generated from field: string known_outbox = 4;
    */
   knownOutbox: string;
+
+  /**
+   * The revision of the directory that the receiver is reading, and how many rows its present pass has read.
+   *
+   * @generated from field: uint64 revision = 5;
+   */
+  revision: bigint;
+
+  /**
+   * @generated from field: uint32 rows_read = 6;
+   */
+  rowsRead: number;
 };
 
 /**

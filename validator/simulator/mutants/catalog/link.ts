@@ -43,8 +43,14 @@ export const linkMutants: readonly Mutant[] = [
   {
     name: "links: a packet that was held back renews the directory",
     breaks: "a shard does not pay for ever on an old directory",
-    edits: [{ file: `${folder}/execution.ts`, search: "Math.min(link.time, time)", replace: "time" }],
+    edits: [{ file: `${folder}/execution.ts`, search: "Math.min(completeAt, time)", replace: "time" }],
     test: { file: `${folder}/without-hub.test.ts`, title: "held back or repeated" },
+  },
+  {
+    name: "links: every packet begins at the directory's first page",
+    breaks: "banks cannot hold back a shard's directory",
+    edits: [{ file: `${folder}/directory.ts`, search: "end > from && ", replace: "" }],
+    test: { file: `${folder}/directory.test.ts`, title: "hold back no suspension" },
   },
   {
     name: "links: a moved share is not cut to fit",

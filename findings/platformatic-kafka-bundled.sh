@@ -3,7 +3,9 @@
 # What happens: @platformatic/kafka 2.20.0 loads mnemonist through `createRequire`, which esbuild does not follow. The
 #   build gives no warning, and the bundle fails at import, but only where there is no node_modules. 2.15.0 works.
 # What to do: remove the local `require` from protocol/murmur2.js and ajv.js in a plugin, and run bundles elsewhere.
-# Source: dist/protocol/murmur2.js of the package; esbuild's documentation, "Non-analyzable imports".
+#   Import codecs such as `addPartitionsToTxnV3` from `@platformatic/kafka/apis`: the main entry loads them on first use
+#   through a computed path, which no plugin of that kind mends. This script does not test that part.
+# Source: dist/protocol/murmur2.js and dist/apis/lazy.js of the package; esbuild's documentation, "Non-analyzable imports".
 set -euo pipefail
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

@@ -18,6 +18,7 @@ import {
   type ContextValues,
   createConnectRouter,
   createContextValues,
+  type MethodImplSpec,
 } from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import { universalRequestFromNodeRequest, universalResponseToNodeResponse } from "@connectrpc/connect-node";
@@ -36,7 +37,8 @@ import { streamKey } from "./limits/concurrency.ts";
 import { createBudget, type Lease } from "./limits/memory-budget.ts";
 import type { Metrics } from "./monitoring/metrics.ts";
 import { createRpcSecurityLog, type RpcSecurityOptions, recordCallKey } from "./security-log.ts";
-import { collectUnaryCalls, discardRest, handleUnary, isFastPathRequest, type UnaryCall } from "./unary-fast-path.ts";
+import { isSettlementsFastPath, streamSettlements } from "./settlements-fast-path.ts";
+import { collectCalls, discardRest, handleUnary, isUnaryFastPath } from "./unary-fast-path.ts";
 
 export interface RpcServerOptions extends SessionCallersOptions, RpcSecurityOptions {
   readonly host: string;
@@ -96,8 +98,8 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
   const sockets = new Set<Socket>();
 
   const router = createConnectRouter({ acceptCompression: [], shutdownSignal: shutdown.signal, grpcWeb: false });
-  const unary = new Map<string, UnaryCall>();
-  options.routes(collectUnaryCalls(router, unary));
+  const calls = new Map<string, MethodImplSpec>();
+  options.routes(collectCalls(router, calls));
   const handlers = new Map<string, UniversalHandler>(router.handlers.map((handler) => [handler.requestPath, handler]));
 
   const handle = (request: Http2ServerRequest, response: Http2ServerResponse): void => {
@@ -120,11 +122,14 @@ export async function startRpcServer(options: RpcServerOptions): Promise<RpcServ
     // Errors of a client that went away or broke its stream need no report.
     request.stream.on("error", () => {});
     const onChunk = createRequestMeter(options, lease, handler.method.name, caller);
-    const call = isFastPathRequest(request.headers) ? unary.get(request.url) : undefined;
-    const answered = call
-      ? handleUnary(call, values, request, response, onChunk)
-      : handleWithConnect(handler, values, request, response, onChunk);
-    answered.catch((error: unknown) => {
+    function answer(call: MethodImplSpec | undefined, byLibrary: UniversalHandler): Promise<void> {
+      const exchange = [values, request, response, onChunk] as const;
+      if (call && isUnaryFastPath(call, request.headers)) return handleUnary(call, ...exchange);
+      if (call && isSettlementsFastPath(call, request.headers))
+        return streamSettlements(call, ...exchange, shutdown.signal);
+      return handleWithConnect(byLibrary, ...exchange);
+    }
+    answer(calls.get(request.url), handler).catch((error: unknown) => {
       const { code, message } = ConnectError.from(error);
       if (code === Code.Aborted || code === Code.Canceled || request.stream.destroyed) return;
       log("rpc-failed", { method: handler.method.name, error: message, stack: "" });

@@ -4,7 +4,7 @@
  * else that the protocols allow.
  */
 import type { Http2ServerRequest, Http2ServerResponse, IncomingHttpHeaders } from "node:http2";
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { create, type DescMethod, fromBinary, toBinary } from "@bufbuild/protobuf";
 import {
   Code,
   ConnectError,
@@ -17,15 +17,14 @@ import {
 import { codeToHttpStatus, errorToJsonBytes } from "@connectrpc/connect/protocol-connect";
 import { callerGone } from "./errors.ts";
 
-export type UnaryCall = MethodImplSpec & { readonly kind: "unary" };
+type UnaryCall = MethodImplSpec & { readonly kind: "unary" };
 
-/** Returns a router that also adds its unary calls to `calls`, by path. */
-export function collectUnaryCalls(router: ConnectRouter, calls: Map<string, UnaryCall>): ConnectRouter {
+/** Returns a router that also adds its calls to `calls`, by path. */
+export function collectCalls(router: ConnectRouter, calls: Map<string, MethodImplSpec>): ConnectRouter {
   const collecting: ConnectRouter = {
     ...router,
     rpc(method, implementation, options) {
-      const call = createMethodImplSpec(method, implementation);
-      if (call.kind === "unary") calls.set(`/${method.parent.typeName}/${method.name}`, call);
+      calls.set(`/${method.parent.typeName}/${method.name}`, createMethodImplSpec(method, implementation));
       router.rpc(method, implementation, options);
       return collecting;
     },
@@ -33,12 +32,34 @@ export function collectUnaryCalls(router: ConnectRouter, calls: Map<string, Unar
   return collecting;
 }
 
-/** Returns whether the request is uncompressed, is no JSON, and has no deadline set by the caller. */
-export const isFastPathRequest = (headers: IncomingHttpHeaders): boolean =>
+/** Returns whether the request is unary and uncompressed, is no JSON, and has no deadline set by the caller. */
+export const isUnaryFastPath = (call: MethodImplSpec, headers: IncomingHttpHeaders): call is UnaryCall =>
+  call.kind === "unary" &&
   headers[":method"] === "POST" &&
   headers["content-type"] === "application/proto" &&
   headers["content-encoding"] === undefined &&
   headers["connect-timeout-ms"] === undefined;
+
+/** Returns what a handler knows of its call. Its signal aborts with `shutdownSignal`, or by `abort`. */
+export function contextOf(
+  method: DescMethod,
+  values: ContextValues,
+  request: Http2ServerRequest,
+  shutdownSignal?: AbortSignal,
+) {
+  const chainId = request.headers["chain-id"];
+  return createHandlerContext({
+    method,
+    service: method.parent,
+    protocolName: "connect",
+    requestMethod: "POST",
+    url: request.url,
+    contextValues: values,
+    ...(shutdownSignal && { shutdownSignal }),
+    // The only header that handlers need.
+    ...(typeof chainId === "string" && { requestHeader: { "chain-id": chainId } }),
+  });
+}
 
 /** `onChunk` gets each chunk of the request and returns the one to keep. It throws if a limit is exceeded. */
 export async function handleUnary(
@@ -50,17 +71,7 @@ export async function handleUnary(
 ): Promise<void> {
   try {
     const input = fromBinary(method.input, await readAll(request, onChunk));
-    const chainId = request.headers["chain-id"];
-    const context = createHandlerContext({
-      method,
-      service: method.parent,
-      protocolName: "connect",
-      requestMethod: "POST",
-      url: request.url,
-      contextValues: values,
-      // The only header that unary handlers need.
-      ...(typeof chainId === "string" && { requestHeader: { "chain-id": chainId } }),
-    });
+    const context = contextOf(method, values, request);
     // Otherwise a long search would continue after its caller has left, and block the next one.
     const onClose = () => context.abort();
     request.once("close", onClose);
@@ -88,7 +99,7 @@ export async function discardRest(request: Http2ServerRequest): Promise<void> {
 }
 
 /** Rejects if the caller goes away before the end. */
-function readAll(request: Http2ServerRequest, onChunk: (piece: Uint8Array) => Uint8Array): Promise<Uint8Array> {
+export function readAll(request: Http2ServerRequest, onChunk: (piece: Uint8Array) => Uint8Array): Promise<Uint8Array> {
   const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
   const pieces: Uint8Array[] = [];
   const read = (piece: Uint8Array) => {

@@ -23,6 +23,7 @@ CONSTANTS
   Features,         \* "relimits": governance withdraws and grants those caps at will
                     \* "holds": payments wait for a verdict, and what a gateway signs may execute at any later time
                     \* "delays": sweeps wait for a later block, and a packet may arrive late or twice
+                    \* "rekeys": governance gives the hub's link to q wholly new keys, without a restore
                     \* "lies": q signs whatever totals it likes
   Mutant            \* "none", or the rule that is broken
 
@@ -107,8 +108,8 @@ Leaves(s, c, b) ==
   CASE home = s -> 0
     [] free < 0 /\ (DebtsStay \/ Mutant = "overdrafts-stay-behind") -> 0
     [] s # "h" -> free
-    [] c.link[home].recovering -> 0
-    [] free < 0 /\ Moving(c.row[b]) -> 0
+    [] c.link[home].recovering /\ Mutant # "sweeps-over-a-recovering-link" -> 0
+    [] free < 0 /\ Moving(c.row[b]) /\ Mutant # "a-debt-leaves-during-the-move" -> 0
     [] free > 0 /\ MayOweOldHome(c, b) /\ Mutant # "money-leaves-before-the-debt-is-known" -> 0
     [] OTHER -> free
 
@@ -150,9 +151,11 @@ AtShard(s, c, m) ==
       pays(b) == IsHome(row[b], s) /\ ~awaits
       \* A restored hub's totals lack money and debts that shards will send again.
       riseWaits(b) == /\ row[b].home = s
+                      /\ pays(b) \/ Mutant # "credits-a-bank-before-it-starts"
                       /\ \/ m.unsure /\ Mutant # "credits-from-an-unsure-hub"
                          \/ keeps(b) /\ Mutant # "credits-before-the-hub-has-the-move"
-      fallWaits(b) == pays(b) /\ m.unsure /\ (PaysOn(s, b) \/ Mutant = "arrives-without-its-debt")
+      fallWaits(b) == /\ pays(b) /\ m.unsure /\ Mutant # "debits-from-an-unsure-hub"
+                      /\ PaysOn(s, b) \/ Mutant = "arrives-without-its-debt"
       amount(b) == CASE due(b) >= 0 -> IF riseWaits(b) THEN 0 ELSE due(b)
                      [] DebtsStay -> IF row[b].home = s THEN 0 ELSE Max(due(b), -Max(0, Free(c, b)))
                      [] OTHER -> IF fallWaits(b) \/ Mutant = "shard-takes-no-debt" THEN 0 ELSE due(b)
@@ -261,8 +264,16 @@ Begin(b, t) == LET row == Hub.row[b] IN
   /\ (Lost(b) = {} /\ ~Hub.awaits) \/ Mutant = "restored-hub-begins-moves"
   /\ Govern([Hub EXCEPT !.row[b] = [Left(row, row.home, t) EXCEPT !.moves = @ + 1]])
 
+(* chooseReport in recovery.ts. No shard lies about moves here, so this shows only that its caution traps no bank. *)
+Believed(move) == LET row == Hub.row[move.bank] IN
+  \/ \E t \in {move.home, row.home} \ {"h"} : move \in Hub.link[t].ahead
+  \/ move.moves = FirstStep(row) + 2 /\ move.from = row.home
+  \/ /\ Hub.awaits /\ \A t \in Shards : Hub.link[t].recovering => Hub.link[t].reported
+     /\ \A other \in Lost(move.bank) : other.home = move.home => other.from = move.from
+
 (* The first step of the newest lost move stands for all before it. *)
-MayRepeat(move) == Mutant = "lost-moves-are-repeated-in-order" => move.moves = Hub.row[move.bank].moves + 1
+MayRepeat(move) == /\ Believed(move)
+                   /\ Mutant = "lost-moves-are-repeated-in-order" => move.moves = Hub.row[move.bank].moves + 1
 Repeat(b) == \E move \in Lost(b) :
   LET row == Hub.row[b]  before == IF row.home = move.from THEN row ELSE Left(row, row.home, move.from) IN
   MayRepeat(move) /\ Govern([Hub EXCEPT !.row[b] = [Left(before, move.from, move.home) EXCEPT !.moves = move.moves]])
@@ -270,7 +281,7 @@ Repeat(b) == \E move \in Lost(b) :
 MayFinish(b) == LET row == Hub.row[b] IN
   /\ Moving(row)
   /\ ~Hub.awaits \/ Mutant = "restored-hub-ends-moves"
-  /\ row.home # "h" => ~Hub.link[row.home].recovering
+  /\ row.home # "h" => (~Hub.link[row.home].recovering \/ Mutant = "arrives-in-a-recovering-shard")
   /\ (IF row.from = "h" THEN Hub ELSE Hub.link[row.from]).departed[b] = row.moves \/ Mutant = "waits-for-no-departure"
   /\ \A t \in (row.former \cup {row.home}) \ {"h"} :
        \/ b \notin Hub.link[t].disputed \/ Mutant = "finishes-despite-a-dispute"
@@ -307,13 +318,17 @@ Restore(s) ==
   /\ highest' = IF "lies" \in Features THEN chain'.h.link.q.received ELSE highest
   /\ saved' = [saved EXCEPT ![s] = <<>>] /\ UNCHANGED <<delayed, signed, ever>>
 
+(* The link recovers as after a restore, but the shard knows of none, so its banks go on paying. *)
+Rekey == /\ "rekeys" \in Features
+         /\ Govern([Hub EXCEPT !.link.q = [Renewed("h", @, TRUE) EXCEPT !.undoes = Hub.link.q.undoes \/ Mutant = "new-keys-count-as-a-restore"]])
+
 Next == \/ \E s \in Chains : \/ \E t \in Peers(s) : Receive(s, t) \/ Keep(s, t)
                              \/ \E m \in delayed : Deliver(s, m)
                              \/ \E m \in Messages : Execute(s, m) \/ Sign(s, m) \/ Resolve(s, m) \/ NotHome(s, m)
         \/ \E b \in Movers : Finish(b) \/ Repeat(b) \/ \E t \in Targets : Begin(b, t)
         \/ \E b \in Capped : Relimit(b)
         \/ \E s \in Restorable : Save(s) \/ Restore(s)
-        \/ Lie
+        \/ Rekey \/ Lie
 
 -----------------------------------------------------------------------------
 Honest == "lies" \notin Features
@@ -347,6 +362,19 @@ Withholds == /\ Hub.id > 0 /\ (Undone # {} \/ Hub.cap # Cap)
 Arrives == (Honest /\ ~\A b \in Banks : Agrees(b)) => (Withholds \/ ~AtRest)
 (* This much also follows if a receiver keeps an undone payment until it is sent again. *)
 ResendCreditsOnce == Undone = {} => Arrives
+
+(* If no payment can be undone, no packet takes money from a bank that goes on paying. A payer's move is an  *)
+(* exception: a restored hub withholds what it has spent in its new home, until it has sent its money again. *)
+NothingIsLost == /\ chain.p.id + chain.q.id = 0 /\ "relimits" \notin Features
+                 /\ \A m \in Messages : Of[m].payer \in Banks \ Movers /\ FirstHome[Of[m].payer] # "h"
+NoFalseDebit == (Honest /\ NothingIsLost) => \A s \in Shards, b \in Banks :
+  (PaysOn(s, b) /\ Hub.link[s].sent[b] < chain[s].link.h.received[b])
+    => LET after == Taken(s, Packet("h", s)) IN IsHome(after.row[b], s) => after.balance[b] >= Min(chain[s].balance[b], Books(b))
+
+(* Money does not go round in circles: only a move or a restore makes it cross a link again. *)
+NoCircles == Honest =>
+  LET most == (Opening + Cardinality(Messages)) * (1 + MaxMoves + MaxRestores) IN
+  \A t \in Shards, b \in Banks : Hub.link[t].sent[b] \in (-most)..most
 
 InTransit(s, t) == Sum(chain[s].link[t].sent) - Sum(chain[t].link[s].received)
 (* A liar takes out only what it was given and its banks' caps. It charges only a bank that is leaving it, *)

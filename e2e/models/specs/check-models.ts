@@ -32,10 +32,10 @@ async function checkModel({ model, mutant = "none", world, constants: more = "",
   return mutant === "none" ? `${states} states, ${depth} steps deep` : `found out after ${states} states`;
 }
 
-/** Defines a scenario for each check of the models that `isSelected` accepts. */
-export function defineModelChecks(isSelected: (model: Check["model"]) => boolean): void {
+/** Defines a scenario for each check that `isSelected` accepts. */
+export function defineModelChecks(isSelected: (check: Check) => boolean): void {
   describe.concurrent("TLC", () => {
-    for (const check of checks.filter(({ model }) => isSelected(model)))
+    for (const check of checks.filter(isSelected))
       scenario(`${check.model}: ${check.mutant ? "without a rule, " : ""}${check.what}`, () => checkModel(check));
   });
 }

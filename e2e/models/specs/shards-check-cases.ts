@@ -22,6 +22,8 @@ const invariants = [
   "Backed",
   "Arrives",
   "ResendCreditsOnce",
+  "NoFalseDebit",
+  "NoCircles",
   "LiarIsContained",
 ] as const;
 
@@ -59,6 +61,7 @@ export const shardsChecks = [
       "follows-a-restored-hub-back": "OneHome",
       "waits-for-no-departure": "OneHome",
       "restored-shard-awaits-no-hub": "OneHome",
+      "debits-from-an-unsure-hub": "NoFalseDebit",
     },
   ),
   ...checksOf(
@@ -124,12 +127,31 @@ export const shardsChecks = [
       "restored-hub-begins-moves": "OneHome",
       "lost-moves-are-not-awaited": "OneHome",
       "lost-moves-are-repeated-in-order": "Arrives",
+      "sweeps-over-a-recovering-link": "NoCircles",
     },
   ),
   ...checksOf(
     "a bank moves, and the hub and its old home are both restored",
     { Messages: ["a1"], Movers: ["A"], Targets: ["q"], Restorable: ["h", "p"], MaxRestores: 2 },
     { "restored-shard-pays-unheard": "OneHome", "credits-from-an-unsure-hub": "Backed" },
+  ),
+  ...checksOf(
+    "an overdrawn bank moves, and the hub and its new home are both restored",
+    {
+      HomeOfB: "p",
+      Messages: ["a1", "a2"],
+      Movers: ["A"],
+      Targets: ["q"],
+      Restorable: ["h", "q"],
+      MaxRestores: 2,
+      Capped: ["A"],
+    },
+    { "credits-a-bank-before-it-starts": "Backed" },
+  ),
+  ...checksOf(
+    "an overdrawn bank moves to a shard whose link gets new keys",
+    { Messages: ["a1", "a2"], Movers: ["A"], Targets: ["q"], Capped: ["A"], Features: ["rekeys"] },
+    { "arrives-in-a-recovering-shard": "Backed" },
   ),
   ...checksOf(
     "a bank that moves pays nothing twice, and nothing that was rejected",
@@ -173,7 +195,13 @@ export const shardsChecks = [
       "believes-every-fall": "LiarIsContained",
       "charges-at-any-time": "LiarIsContained",
       "charges-repeat": "LiarIsContained",
+      "a-debt-leaves-during-the-move": "LiarIsContained",
     },
+  ),
+  ...checksOf(
+    "a shard lies, and its link gets new keys",
+    { Features: ["lies", "rekeys"] },
+    { "new-keys-count-as-a-restore": "LiarIsContained" },
   ),
   ...checksOf(
     "a shard lies to a restored hub",

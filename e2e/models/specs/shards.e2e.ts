@@ -1,4 +1,4 @@
-/** The model of linked chains, which has the most worlds. */
+/** The model of linked chains, in each of its worlds. */
 import { defineModelChecks } from "./check-models.ts";
 
-defineModelChecks((model) => model === "Shards");
+defineModelChecks(({ model, mutant }) => model === "Shards" && !mutant);

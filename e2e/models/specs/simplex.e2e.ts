@@ -1,4 +1,4 @@
 /** The model of votes, which has the most states. */
 import { defineModelChecks } from "./check-models.ts";
 
-defineModelChecks((model) => model === "Simplex");
+defineModelChecks(({ model }) => model === "Simplex");

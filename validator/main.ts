@@ -355,6 +355,7 @@ async function startChain(options: StartChainOptions): Promise<ValidatorServices
   // Addresses belong to seats, so a seat with new keys keeps its address.
   let peers = runtime.peers();
   const driver = await startDriver({
+    random: randomBytes,
     clock,
     network: runtime.network?.(network, config) ?? network,
     store,

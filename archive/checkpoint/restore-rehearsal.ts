@@ -111,6 +111,7 @@ async function replayTail(volume: Store, { chain, tail }: VerifiedCheckpoint): P
   const certified = tail.blocks.at(-1)?.header.root;
   let fault: unknown;
   const driver = await startDriver({
+    random: randomBytes,
     clock: createSystemClock(),
     network: isolatedNetwork,
     store: volume,

@@ -247,7 +247,7 @@ function createDelayTracker({ from, until, late }: IncidentOptions) {
       const known = find(batch);
       // Copied, since a slice would keep the whole file in memory.
       const copy = { ...record, content: Uint8Array.from(record.content) };
-      // Two validators that take the same messages make the same batch.
+      // A faulty validator may log the batch of another as its own.
       if (known) known.time = Math.min(known.time, time);
       else generations[2].set(batch, { record: copy, time, end: ends.peek(batch) });
     },

@@ -20,7 +20,9 @@ import {
   secondPartOf,
 } from "./payment-message.ts";
 
-export const batchHeaderLength = 16;
+export const batchNonceLength = 8;
+const nonceAt = 16;
+export const batchHeaderLength = nonceAt + batchNonceLength;
 export const maxBatchBytes = 640 * 1024;
 /** Equal to the maximum for one message: 8,000 records alone take 640,000 bytes. */
 export const maxBatchPayments = maxMessagePayments;
@@ -42,12 +44,16 @@ export interface Batch {
   readonly hashes: readonly Uint8Array[];
 }
 
-/** Packs checked messages of one zone, whose hashes may be known. The caller must stay within `maxBatchBytes`. */
+/**
+ * Packs checked messages of one zone, whose hashes may be known. The caller must stay within `maxBatchBytes`.
+ * `nonce`: `batchNonceLength` bytes that tell the batch from others with the same messages.
+ */
 export function buildBatch(
   zone: number,
   messages: readonly PaymentMessage[],
   hashes: readonly Uint8Array[] = messages.map(({ bytes }) => messageHash(bytes)),
   privateBytes = 0,
+  nonce: Uint8Array = new Uint8Array(batchNonceLength),
 ): Batch {
   const payments = messages.reduce((sum, message) => sum + message.header.count, 0);
   const header = new Uint8Array(batchHeaderLength);
@@ -57,6 +63,7 @@ export function buildBatch(
   view.setUint16(6, zone, true);
   view.setUint32(8, messages.length, true);
   view.setUint32(12, privateBytes, true);
+  header.set(nonce, nonceAt);
   const bytes = concat(header, ...messages.map((message) => message.bytes));
   return {
     digest: digestOf(header, messages, hashes, pureSha256),

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { digest, seatIndex, zeroDigest } from "../consensus/types.ts";
 import { BroadcastSchema } from "../proto/validator/v1/peer_pb.js";
-import { buildBatch, checkBatch, maxBatchBytes, maxBatchPrivateBytes } from "./batch.ts";
+import { batchHeaderLength, buildBatch, checkBatch, maxBatchBytes, maxBatchPrivateBytes } from "./batch.ts";
 import { concat, createReader, viewOf, writeU64 } from "./binary-reader-writer.ts";
 import {
   decodeBlock,
@@ -170,23 +170,27 @@ describe("payment messages", () => {
 
 describe("batches", () => {
   const { bytes } = sampleBatch;
-  const second = 16 + samplePayments.bytes.length;
+  const second = batchHeaderLength + samplePayments.bytes.length;
   test.each<[string, Uint8Array, string]>([
     ["another zone than its messages'", patched(bytes, 6, 2), "malformed: batch: a message of another zone"],
     ["a message less than it has", patched(bytes, 8, 1), "malformed: batch: more than its messages"],
     ["a message more than it has", patched(bytes, 8, 3), "malformed: batch: counts do not add up"],
     [
       "a message that claims what follows it",
-      patched(bytes, 16 + 88, 5),
+      patched(bytes, batchHeaderLength + 88, 5),
       "malformed: message: recordsRoot does not match the records",
     ],
     [
       "a message that claims more than there is",
-      patched(bytes, 16 + 88, 99),
+      patched(bytes, batchHeaderLength + 88, 99),
       "malformed: message: length does not match the count",
     ],
     ["its last message cut", bytes.subarray(0, second + 100), "malformed: batch: more than its messages"],
-    ["no message", patched(bytes.subarray(0, 16), 8, 0, 0, 0, 0, 0), "malformed: batch: counts do not add up"],
+    [
+      "no message",
+      patched(bytes.subarray(0, batchHeaderLength), 8, 0, 0, 0, 0, 0),
+      "malformed: batch: counts do not add up",
+    ],
     ["too many bytes", new Uint8Array(maxBatchBytes + 1), "too-large: batch: too large"],
     ["version 2", patched(bytes, 4, 2), "malformed: batch: magic or version"],
     [

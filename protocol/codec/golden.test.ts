@@ -156,7 +156,7 @@ test("hashes and signed bytes match docs/reference/formats.md, computed with an 
   const count = Buffer.alloc(32);
   count.writeBigUInt64LE(2n);
   const root = sha256(sha256(first, second), count);
-  expect(sampleBatch.digest).toBe(hex(sha256(sampleBatch.bytes.subarray(0, 16), root)));
+  expect(sampleBatch.digest).toBe(hex(sha256(sampleBatch.bytes.subarray(0, 24), root)));
 });
 
 const ascii = (text: string) => Buffer.from(text, "ascii");

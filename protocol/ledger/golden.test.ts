@@ -53,10 +53,10 @@ test("the bytes of docs/reference/formats.md and docs/internals/state-root.md st
       "roots": [
         "d5c3e0efa3b5f0b761a3ee66365f6f23982a8eca5f95fa93bce1cc2a9f9b5a42",
         "5352c0e6c8f9eb5303561978c04ffebe21d47781958f4c01f7f429b34d5e815e",
-        "06ca8b7a704f54ad51aec6010248d28d0618f57c4de614bc28af789aafd916e4",
+        "8bde3ac4f2cde0b7bbe4e86788484897a3e97e39cf263351f3a33b16f9fc17e1",
       ],
       "snapshot": [
-        "587ce3b5526f68ee04e5dbbd56a9fbabf1978d9e9f0b35d5afe40bef3e0bb56b",
+        "0679836819d31a9e47b0f44604e782f67286a4ce31ab0be3de2e2811eaabf1ec",
       ],
       "transaction": "0ab5dc273e243593f563036b28d40efc63d264668db8078c6eca3e8ace02e915",
     }

@@ -8,7 +8,7 @@ import { acceptingCrypto as crypto, rulesOfTwo } from "./testing/chain.ts";
 test("the reference day and its result stay as they are", () => {
   expect(runToCompletion(runReference(1, { crypto }))).toMatchInlineSnapshot(`
     {
-      "input": "f598fa4edd63fa312c5cfe0d573e59006136e37fd1708204d5fa7d5c869c0351",
+      "input": "6d2f9c063cccae92f6716706dcfbedcf09261d96fea8c69380243d70cb18a2e9",
       "root": "6a82bcca01401ab4cfe9ec1c7673382ee37b4c533ac47d8f7bd56b8d102cc736",
     }
   `);

@@ -4,7 +4,7 @@
  */
 import { encodeGossip } from "../../protocol/codec/gossip.ts";
 import { awakeMs, mayRest } from "../../protocol/consensus/idling.ts";
-import { maySign } from "../../protocol/consensus/state.ts";
+import { maySign, roundOf } from "../../protocol/consensus/state.ts";
 import { versionToDeclare } from "../../protocol/ledger/rules-by-version.ts";
 import type { DriverContext } from "./options.ts";
 
@@ -26,6 +26,9 @@ function hasReason({ state, ledger, chain }: DriverContext): boolean {
   const { config, self = 0 } = core;
   // Only blocks show the others that it does not vote, and only after one does it measure its volume again.
   if (!maySign(core) || core.reserveOnly) return true;
+  // A member that gives up on a view alone sees a stall until the next block. It may hold a batch that the others know
+  // from an old block, and do not propose.
+  if (roundOf(core, core.view).giveUp !== undefined) return true;
   // A leader declares the protocol version that it knows in its own blocks.
   const { version, declared } = ledger().state.governance.protocol;
   return versionToDeclare(version, chain.rules) !== declared?.[config.members[self]?.blsKey ?? ""];

@@ -39,6 +39,8 @@ export interface DriverOptions {
   readonly rehearseProtocol?: number | undefined;
   /** Whether to execute the reference payments while the chain has learners. Simulated validators need not. */
   readonly runsReference?: boolean | undefined;
+  /** Returns this many secret random bytes. The simulator derives them from its seed. */
+  readonly random: (bytes: number) => Uint8Array;
   readonly observe: Observer;
   /** Called on a contradiction that takes more than F faulty power, or on a bug. The process must end. */
   readonly onFatal: (error: unknown) => void;

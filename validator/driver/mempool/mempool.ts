@@ -169,6 +169,7 @@ function createClientIntake(context: DriverContext, parts: SubmitParts, answers:
   const { batches, index, submissions, dissemination, zoneOutage } = parts;
   return createSubmitHandler({
     clock,
+    random: context.random,
     store,
     limits,
     observe,

@@ -243,6 +243,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
   if (parsed.kind === "refused") throw new Error(parsed.reasons.join("\n"));
   const chain = { genesis: parsed.genesis, chainId: parsed.chainId };
 
+  let nonces = 0;
   const twins = options.twins ?? [];
   const keysOf = (index: number): number => (index < count ? index : (twins[index - count] ?? index - twins.length));
   function signersOf(index: number): Signers {
@@ -320,6 +321,7 @@ export function createSwarm(options: SwarmOptions): Swarm {
     node.store = volume;
     const store = options.store?.(index, volume) ?? volume;
     const live = await startDriver({
+      random: (bytes) => seeded(`nonce ${options.seed} ${nonces++}`).subarray(0, bytes),
       clock,
       network: options.port?.(index, node.port) ?? node.port,
       store: options.ids ? Object.create(store, { ids: { value: options.ids(index, volume.ids) } }) : store,

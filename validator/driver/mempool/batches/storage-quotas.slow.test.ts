@@ -58,8 +58,8 @@ test("a zone's private payloads count towards their author's quota outside the z
     void maker!.port.request(outside!.name, "batch", encodeBatchPush({ batch: bytes, privates: [] }), 1_000);
   }
   await swarm.world.runFor(100);
-  // Each batch has 320 bytes, so all of them would fit without private payloads.
-  expect(storedBytes(swarm, 0)).toBe(15 * 320);
+  // Each batch has 328 bytes, so all of them would fit without private payloads.
+  expect(storedBytes(swarm, 0)).toBe(15 * 328);
 });
 
 /** Runs a swarm until its last member, as a leader, has shown the first alone a block with three batches of its own. */

@@ -29,7 +29,7 @@ export interface SubmitHandler extends Pick<ValidatorServices, "submit" | "shed"
 }
 
 export interface SubmitHandlerOptions
-  extends Pick<DriverContext, "clock" | "observe" | "runCooperatively" | "membership" | "limits" | "store"> {
+  extends Pick<DriverContext, "clock" | "observe" | "runCooperatively" | "membership" | "limits" | "store" | "random"> {
   readonly chain: () => ChainView;
   readonly submissions: SubmissionQueue;
   readonly index: MessageIndex;
@@ -131,6 +131,7 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
   const sealer = createSealer({
     ...limits,
     clock,
+    random: options.random,
     inFlight: limits.batchesInFlight,
     hasCapacity: () => dissemination.size < maxBatchesPerMember(membership().seats.length) / 2,
     sealed: (sealed) => void publishBatch(sealed),
@@ -140,13 +141,9 @@ export function createSubmitHandler(options: SubmitHandlerOptions): SubmitHandle
     const { digest, messages, payments, bytes } = sealed.batch;
     const traceparents = tracesOf(sealed);
     observe({ kind: "batch-sealed", digest, messages: messages.length, payments, bytes: bytes.length, traceparents });
-    // Another member may have made the same batch of the same messages, and no block has one twice.
-    if (options.state().finalBatches.has(digest)) sealed.entries.forEach(submissions.complete);
-    else {
-      options.auditLogger.logBatch(sealed.batch);
-      index.add(sealed.batch);
-      await dissemination.disseminate(sealed);
-    }
+    options.auditLogger.logBatch(sealed.batch);
+    index.add(sealed.batch);
+    await dissemination.disseminate(sealed);
     for (const entry of sealed.entries) submissions.accept(entry, clock.now().monotonic);
     sealer.releaseSlot(sealed);
   }

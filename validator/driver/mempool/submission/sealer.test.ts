@@ -30,6 +30,7 @@ function pending(count: number, zone = "", privateBytes = 0, institution = 0): P
 function createTestSealer(changes: { readonly inFlight?: number; readonly hasCapacity?: () => boolean } = {}) {
   const made: SealedBatch[] = [];
   const sealing = createSealer({
+    random: (bytes) => new Uint8Array(bytes),
     clock,
     inFlight: changes.inFlight ?? 4,
     batchBytes: 512 * 1024,

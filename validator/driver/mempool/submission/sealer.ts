@@ -5,7 +5,7 @@
  * no sender waits for another's backlog, and no payment waits for a file in flight.
  */
 import { FairQueue } from "../../../../lib/async/fair-queue.ts";
-import { type Batch, batchHeaderLength, buildBatch } from "../../../../protocol/codec/batch.ts";
+import { type Batch, batchHeaderLength, batchNonceLength, buildBatch } from "../../../../protocol/codec/batch.ts";
 import { creditBundle } from "../../../../protocol/codec/payment-message.ts";
 import type { Clock } from "../../io-interfaces.ts";
 import type { PendingSubmission } from "./queue.ts";
@@ -26,6 +26,8 @@ export interface Sealer {
 
 export interface SealerOptions {
   readonly clock: Clock;
+  /** Returns this many bytes that no other member can predict. */
+  readonly random: (bytes: number) => Uint8Array;
   /** Maximum number of each lane's batches in flight. Lanes share none: a zone that cannot sign would take them all. */
   readonly inFlight: number;
   readonly batchBytes: number;
@@ -82,15 +84,19 @@ const plus = (one: Size, other: Size, times = 1): Size => ({
   privateBytes: one.privateBytes + times * other.privateBytes,
 });
 
-function batchOf(entries: readonly PendingSubmission[]): Batch {
+/**
+ * The nonce keeps this member from making a batch that an old block has, for example of a link's packet that comes
+ * again. Members that remember the block would refuse the batch, and this one would wait for it for ever.
+ */
+function batchOf(entries: readonly PendingSubmission[], nonce: Uint8Array): Batch {
   const messages = entries.map(({ submission }) => submission.message);
   const hashes = entries.map(({ submission }) => submission.hash);
   const stated = entries.reduce((sum, entry) => sum + sizeOf(entry).privateBytes, 0);
-  return buildBatch(messages[0]?.header.zone ?? 0, messages, hashes, stated);
+  return buildBatch(messages[0]?.header.zone ?? 0, messages, hashes, stated, nonce);
 }
 
 export function createSealer(options: SealerOptions): Sealer {
-  const { clock, inFlight, batchBytes, batchPayments, hasCapacity, sealed } = options;
+  const { clock, random, inFlight, batchBytes, batchPayments, hasCapacity, sealed } = options;
   /** Lanes by zone and kind, because a batch has one zone. The one whose last batch is the oldest comes first. */
   const lanes = new Map<string, Lane>();
   let scheduled = false;
@@ -130,7 +136,7 @@ export function createSealer(options: SealerOptions): Sealer {
       lanes.set(name, lane);
       lane.outstanding += 1;
       const entries = dequeueBatch(lane);
-      const batch = batchOf(entries);
+      const batch = batchOf(entries, random(batchNonceLength));
       for (const entry of entries) entry.batch = batch.digest;
       sealed({ batch, zone: lane.zone, entries });
     }

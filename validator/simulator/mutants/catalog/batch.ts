@@ -80,6 +80,30 @@ export const batchMutants: readonly Mutant[] = [
     test: { file: "validator/driver/rejoin.slow.test.ts", title: "that forgot it in a restart" },
   },
   {
+    name: "batch without a nonce",
+    breaks: "a member makes no batch that an old block has",
+    edits: [
+      {
+        file: "validator/driver/mempool/submission/sealer.ts",
+        search: "random(batchNonceLength)",
+        replace: "new Uint8Array(batchNonceLength)",
+      },
+    ],
+    test: { file: "validator/driver/forgotten-batches.test.ts", title: "a member that has restarted" },
+  },
+  {
+    name: "lone timeout wakes nobody",
+    breaks: "a member that has given up on a view asks for blocks",
+    edits: [
+      {
+        file: "validator/driver/block-demand.ts",
+        search: "roundOf(core, core.view).giveUp !== undefined",
+        replace: "false",
+      },
+    ],
+    test: { file: "validator/driver/forgotten-batches.test.ts", title: "while the chain rests" },
+  },
+  {
     name: "one member fills the index",
     breaks: "a full index evicts from the member with the most batches",
     edits: [

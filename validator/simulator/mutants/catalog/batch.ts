@@ -89,7 +89,7 @@ export const batchMutants: readonly Mutant[] = [
         replace: "new Uint8Array(batchNonceLength)",
       },
     ],
-    test: { file: "validator/driver/forgotten-batches.test.ts", title: "a member that has restarted" },
+    test: { file: "validator/driver/forgotten-batches.test.ts", title: "a message that a block passed over" },
   },
   {
     name: "lone timeout wakes nobody",

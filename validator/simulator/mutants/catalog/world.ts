@@ -83,11 +83,15 @@ export const worldMutants: readonly Mutant[] = [
     search: "(given[currency] ?? 0) + (credit[currency] ?? 0));",
     replace: "due);",
   }),
-  foundBy("no money is made", "links,restore", 3, "links: a shard books no debt", {
-    file: "protocol/ledger/links/sweeps.ts",
-    search: "const amount = book.book(account, due);",
-    replace: "const amount = book.book(account, Math.max(0, due));",
-  }),
+  {
+    ...foundBy("no money is made", "links,restore", 3, "links: a shard books no debt", {
+      file: "protocol/ledger/links/sweeps.ts",
+      search: "const amount = book.book(account, due);",
+      replace: "const amount = book.book(account, Math.max(0, due));",
+    }),
+    // Which rule first sees the unbooked debt depends on the world.
+    violates: ["no money is made", "money arrives"],
+  },
   foundBy("pays at home", "links,funding", 1, "links: a bank pays on any chain", {
     file: "protocol/ledger/state/links/homes.ts",
     search: "homeOf(bank) === nameOf(chain) && ",

@@ -7,7 +7,7 @@ import { refuse, type SignatureChecks } from "../proofs/validator-set-handover.t
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { isMoving, nameOf, recentHomeOf } from "../state/links/homes.ts";
-import { type Departures, findLink, type Link, type Outbox, withLink } from "../state/links/state.ts";
+import { type Departures, findLink, type Link, type Links, type Outbox, withLink } from "../state/links/state.ts";
 import { sweepIntervalMs } from "../state/links/timing.ts";
 import { decodeTotals, encodeTotals } from "../state/links/totals.ts";
 import type { PendingTable } from "../state/pending/table.ts";
@@ -46,6 +46,15 @@ type BlockSoFar = Pick<Receiver, "checks" | "served">;
 
 const isLinked = (state: ChainState): state is LinkedState => state.links !== undefined;
 
+/**
+ * Returns whether a block's governance has left a link and the copy of the directory alone. Otherwise the block drops the
+ * link's packet, which would undo the action: keys that `set-link` replaces could keep themselves trusted.
+ */
+function isUntouched(name: string, before: Links, after: Links | undefined): boolean {
+  const link = findLink(after, name);
+  return link?.peer === findLink(before, name)!.peer && !link.retired && after?.copy === before.copy;
+}
+
 /** What a ledger keeps in memory for its links. All of it follows from the state. */
 export class LinkExecution {
   private readonly accounts: Accounts;
@@ -54,7 +63,8 @@ export class LinkExecution {
   private readonly roster: Roster;
   private readonly directories = new Map<string, Directory>();
   private published: readonly unknown[] | undefined;
-  private readonly taken = new Map<string, TakenPacket>();
+  /** The block's packets by their link's name, each with the links against which it was judged. */
+  private readonly taken = new Map<string, TakenPacket & { readonly judgedWith: Links }>();
   private checksLeft = maxChecksPerBlock;
 
   constructor(accounts: Accounts, table: PendingTable, checks: SignatureChecks) {
@@ -82,7 +92,7 @@ export class LinkExecution {
     const verdict = this.judge(state, message, time, { checks: metered(this.checks, mayCheck), served: this.taken });
     // Anyone can make copies of a genuine packet, which must not use up what the other links need.
     if (verdict.kind === "stale" || !mayCheck()) return codes.stale;
-    if (verdict.kind === "taken") this.taken.set(verdict.link.name, verdict);
+    if (verdict.kind === "taken") this.taken.set(verdict.link.name, { ...verdict, judgedWith: state.links! });
     return codes[verdict.kind];
   }
 
@@ -91,11 +101,9 @@ export class LinkExecution {
 
   /** Ends a block after its governance. `isBusy`: it had messages or resolutions. Returns the receipts of its sweeps. */
   finish(first: ChainState, header: Header, { isBusy, isGoverned }: { isBusy: boolean; isGoverned: boolean }) {
-    // The block's governance may have retired a link, or named another chain.
-    const packets = [...this.taken.values()].filter(({ link }) => {
-      const now = findLink(first.links, link.name);
-      return now && !now.retired && now.peer.chainId === link.peer.chainId;
-    });
+    const packets = [...this.taken.values()].filter(({ link, judgedWith }) =>
+      isUntouched(link.name, judgedWith, first.links),
+    );
     this.taken.clear();
     this.checksLeft = maxChecksPerBlock;
     if (!isLinked(first)) return { state: first, sweeps: [] };
@@ -132,13 +140,12 @@ export class LinkExecution {
     { link, outbox, directory }: TakenPacket,
     book: SweepBook,
   ): LinkedState {
-    // The block's governance may have renewed the link.
     const now = findLink(state.links, link.name)!;
-    const peer = now.peer.time > link.peer.time ? now.peer : link.peer;
+    const { peer, height, time } = link;
     const booked = directory
       ? followHub(book, before, state, outbox)
       : { ...followShard(book, state, now, outbox), ahead: now.recovering && outbox.ahead };
-    const read = { ...hear(booked, outbox), peer, height: link.height, time: link.time, departures: outbox.departures };
+    const read = { ...hear(booked, outbox), peer, height, time, departures: outbox.departures };
     return { ...state, links: withLink(state.links, read) };
   }
 

@@ -333,6 +333,19 @@ describe("other actions", () => {
     expect(linked.relay("p", "hub")).toBe("packet-taken");
   });
 
+  test.each([
+    ["hub", "p"],
+    ["p", "hub"],
+  ])("keys that %s replaces do not come back with their packet in the same block", (to, from) => {
+    const linked = start();
+    const peer = { ...linked.peer(from), members: linked.peer("q").members };
+    linked.execute(from);
+    linked.execute(to, [linked.packet(from, to)], [{ kind: "set-link", name: "p", peer }]);
+    const { all, copy } = linked.ledger(to).state.links!;
+    expect([all[0]!.height, all[0]!.recovering, copy]).toEqual([0, true, undefined]);
+    expect(linked.relay(from, to)).toBe("packet-refused");
+  });
+
   test("governors are removed while a shard is out of reach only if they say so", () => {
     const linked = start();
     linked.now += 3_600_000;
@@ -346,12 +359,13 @@ describe("other actions", () => {
     expect(linked.govern("hub", governors(governor.key))).toBe("");
   });
 
-  test("a shard that changes its governors by admitting a site gets the hub's back", () => {
+  test.each([0, 1])("a shard that admits a site in a block with %i packets gets the hub's governors back", (count) => {
     const linked = start();
     const seats = [seatOf("e", 0, 1)];
     const site = { ...cardOf("e", seats).content.site, institutions: [] };
     const card = cardOf("e", seats, { site, institutions: [] });
-    expect(linked.govern("p", { kind: "admit-site", card, threshold: 1 })).toBe("");
+    linked.execute("hub");
+    linked.execute("p", [linked.packet("hub", "p")].slice(0, count), [{ kind: "admit-site", card, threshold: 1 }]);
     expect(linked.ledger("p").state.governance.keys).toHaveLength(2);
     linked.relay("hub", "p");
     expect(linked.ledger("p").state.links!.governors).toEqual({ threshold: 1, keys: [governor.key] });

@@ -29,9 +29,12 @@ export function recoveryWith({ institutions, links }: ChainState): Partial<Link>
 /** The fields of a link for which the hub no longer waits. */
 export const recovered: Partial<Link> = { recovering: undefined, ahead: undefined };
 
-/** At the hub: returns whether a link recovers from a restore of either end. A new one only awaits its first report. */
-export const followsRestore = ({ awaitsShards }: Links, { recovering, time }: Link): boolean =>
-  recovering === true && (awaitsShards === true || time > 0);
+/**
+ * At the hub: returns whether a link recovers from a restore of either end. A new one only awaits its first report, unless
+ * the hub was restored and may have had it before.
+ */
+export const followsRestore = ({ awaitsShards }: Links, { recovering, unheard, time }: Link): boolean =>
+  recovering === true && (awaitsShards === true || unheard === true || time > 0);
 
 /** Returns the moves that a shard has reported, by the bank's index, and whose first step the hub has yet to repeat. */
 export const listLostMoves = ({ ahead = {} }: Pick<Link, "ahead">, banks: readonly Home[]): [number, LostMove][] =>
@@ -60,6 +63,15 @@ export function chooseReport({ all, awaitsShards }: Links, bank: Home, reports: 
   // If several moves were lost, only the shards between the two ends may know of them.
   const haveAllAnswered = awaitsShards && all.every(({ recovering, ahead }) => !recovering || ahead);
   return haveAllAnswered && reports.every(({ from }) => from === reports[0]!.from) ? reports.at(-1) : undefined;
+}
+
+/**
+ * At a restored hub, after a link's first report: waits if that names a lost move. The hub may not be waiting yet, because
+ * it cannot tell a link that it has lost from a new one.
+ */
+export function awaitLostMoves<State extends ChainState & { readonly links: Links }>(state: State, link: Link): State {
+  const hasLost = listLostMoves(link, state.institutions).length > 0;
+  return hasLost ? { ...state, links: { ...state.links, awaitsShards: true } } : state;
 }
 
 /** At the hub: ends the recovery of each link whose shard is known not to be ahead, and its own with the last. */

@@ -415,3 +415,50 @@ describe("a hub that is restored with only retired shards", () => {
     expect(linked.ledger("hub").state.links!.all[0]!.ahead).toEqual({ 1: { moves: 1, home: "p", from: "hub" } });
   });
 });
+
+describe("a hub that is restored to before its only shard", () => {
+  /** Returns the chains after that restore. These banks had moved to the shard p. */
+  function restored(moved: readonly number[]) {
+    const linked = new LinkedChains([], banksAt(["hub", "hub"], 100));
+    linked.execute("hub");
+    const restore = linked.checkpoint("hub");
+    linked.add("p");
+    linked.relayAll();
+    for (const bank of moved)
+      for (const step of ["begin", "finish"] as const) expect(stepMove(linked, step, [bank], "p")).toBe("");
+    restore();
+    linked.relink("p");
+    return linked;
+  }
+
+  test("stops paying when that shard reports a lost move, until the move is repeated", () => {
+    const linked = restored([0]);
+    expect(pay(linked, "p", 0, 1, 30)).toBe("settled");
+    linked.relayAll();
+    expect(pay(linked, "hub", 0, 1, 30)).toBe("not-home");
+    expectSnapshotsHold(linked);
+    for (const step of ["begin", "finish"] as const) expect(stepMove(linked, step, [0], "p")).toBe("");
+    linked.relayAll();
+    expect([linked.balance("p", 0), linked.balance("hub", 1)]).toEqual([70, 130]);
+    expect([pay(linked, "hub", 0, 1, 1), pay(linked, "hub", 1, 0, 1)]).toEqual(["not-home", "settled"]);
+  });
+
+  test("stops waiting for a report that governors do not believe", () => {
+    const linked = restored([0]);
+    linked.relayAll();
+    expect(pay(linked, "hub", 1, 0, 1)).toBe("not-home");
+    linked.govern("hub", { kind: "set-link", name: "p", peer: linked.peer("p"), assumeNothingLost: true });
+    linked.relayAll();
+    expect(pay(linked, "hub", 1, 0, 1)).toBe("settled");
+  });
+
+  test("never stops for a shard without such a report, which may be a new one", () => {
+    const linked = restored([]);
+    for (let round = 0; round < 2; round++) {
+      expect(pay(linked, "hub", 0, 1, 1)).toBe("settled");
+      linked.relay("hub", "p");
+      linked.relay("p", "hub");
+    }
+    expect(pay(linked, "hub", 0, 1, 1)).toBe("settled");
+  });
+});

@@ -41,6 +41,22 @@ export const linkMutants: readonly Mutant[] = [
     test: { file: `${folder}/without-hub.test.ts`, title: "is not shed by a move" },
   },
   {
+    name: "links: a packet outlasts the set-link of its block",
+    breaks: "governors can end the trust in stolen keys",
+    edits: [
+      { file: `${folder}/execution.ts`, search: "link?.peer === findLink(before, name)!.peer", replace: "!!link" },
+    ],
+    test: { file: `${folder}/way-back.test.ts`, title: "do not come back with their packet" },
+  },
+  {
+    name: "links: a hub pays on although a lost link reports a move",
+    breaks: "a bank pays on at most one chain",
+    edits: [
+      { file: `${folder}/execution.ts`, search: "now.unheard ? awaitLostMoves(next, read) : next", replace: "next" },
+    ],
+    test: { file: `${folder}/way-back.test.ts`, title: "stops paying when that shard reports" },
+  },
+  {
     name: "links: a packet that was held back renews the directory",
     breaks: "a shard does not pay for ever on an old directory",
     edits: [{ file: `${folder}/execution.ts`, search: "Math.min(completeAt, time)", replace: "time" }],

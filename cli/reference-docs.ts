@@ -56,7 +56,7 @@ Each command needs these RBAC permissions in the namespace:
 | \`delete\` | \`get\`, \`delete\` on \`validatorswarms\`; \`--wait\`: \`list\`, \`watch\` |
 | \`site card\`, \`site invite\` | \`get\` on \`validatorswarms\` and \`configmaps\`; with \`-f\` those of \`apply\` |
 | \`site join\` | \`get\` on \`validatorswarms\`; \`get\`, \`create\`, \`patch\` on \`configmaps\` |
-| \`site found\` | none for cards; for manifests those of \`site card\` and \`site join\`; \`--from\`: \`get\` on \`swarmcheckpoints\` |
+| \`site found\` | none for cards; for manifests those of \`site card\` and \`site join\`; \`--from\`: \`get\` on \`swarmcheckpoints\`, and with a manifest \`list\` on \`validatorswarms\` |
 | \`governance proposals\` | \`get\` on \`validatorswarms\`; to show what a proposal changes, here and below, \`get\` on \`configmaps\` |
 | \`governance propose\`, \`governance approve\`, \`governance approve-keys\`, \`governance relay\`, \`governance order\` | \`get\`, \`list\`, \`watch\`, \`patch\` on \`validatorswarms\` |
 | \`proof fetch\` | \`get\` (without \`--swarm\`: \`list\`) on \`validatorswarms\`, \`list\` on \`pods\`, \`get\` and \`create\` on \`pods/portforward\`, \`get\` on the Secret \`NAME-reader-tls\`; none with \`--validator\` |

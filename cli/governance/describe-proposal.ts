@@ -154,7 +154,7 @@ const unprovenKeysWarning = "Warning: if the new keys cannot sign, governance is
 const silentShardsWarning =
   "Warning: a shard that has not heard of this can be renewed or restored only with the former keys.";
 const nothingLostWarning =
-  "Warning: if this shard has banks or accounts that the hub has lost, its link may stop working.";
+  "Warning: if this shard has banks, accounts or moves that the hub has lost, its link stops until it is restored from before those.";
 
 /** The ID is computed from the fields that are shown. `brief`: without the fields, for a list. */
 export function describeProposal(

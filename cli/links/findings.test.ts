@@ -174,6 +174,17 @@ test("a shard that cannot be read fails the audit, and forbids only a move from 
   expect(findObstacles(family(), family(), [bank], "q", linked.now)).toHaveLength(2);
 });
 
+test("a shard of which a restored hub knows only the name can be linked", () => {
+  const { linked, view } = start();
+  const { chainId } = view("hub");
+  const restore = linked.checkpoint("hub", undefined, ["r"]);
+  linked.add("r");
+  restore();
+  const hub = { ...view("hub"), restores: [{ chainId, height: 1, stateRoot: "", settledHeight: 1 }] };
+  expect(renewalOf(hub, view("r"), linked.now)).toMatch(/trusts another chain/);
+  expect(checkLineage(hub, view("r"))).toBe("");
+});
+
 test("the audit names a lost bank, and a lost account in full", () => {
   const { linked, checkpoint, audit } = start();
   const restore = checkpoint("hub");

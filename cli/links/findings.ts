@@ -8,7 +8,7 @@ import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
 import { type Home, homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
-import { findLink, type Link, type Links } from "../../protocol/ledger/state/links/state.ts";
+import { findLink, type Link, type Links, unknownChainOf } from "../../protocol/ledger/state/links/state.ts";
 import { decodeTotals, unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import type { Flow } from "./json-output-schemas.ts";
 
@@ -69,7 +69,7 @@ export function checkLineage(hub: ChainView, shard: ChainView): string {
     // A new chain may take the place of one that was lost while nothing had crossed.
     if (receiver === hub && isUnusedAt(hub, shard.name)) continue;
     const linked = endAt(receiver, sender)?.peer.chainId;
-    if (linked !== undefined && !continues(sender, linked))
+    if (linked !== undefined && linked !== unknownChainOf(shard.name) && !continues(sender, linked))
       return (
         `${receiver.name} is linked to chain ${linked}. Swarm ${sender.swarm} runs neither that chain nor a restore of it, ` +
         "so money would be credited twice. Restore that chain from a checkpoint."

@@ -49,6 +49,10 @@ export function addSiteCommands({ command, onCluster, inCluster, run, plugin }: 
       "--corrections <file>",
       "for --from: YAML list of the revocations, suspensions and limits decided after the checkpoint, which are lost otherwise",
     )
+    .option(
+      "--shards <names>",
+      "for --from: the hub's shards, such as p1,p2, which it then waits for; a single cluster's restore also finds those that have a swarm",
+    )
     .option(...yes)
     .option(...timeout)
     .action((terms: string, files: string[], options: ClusterCommandOptions<FoundOptions>) =>

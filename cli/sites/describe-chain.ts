@@ -32,6 +32,9 @@ export function describeChain(chain: OfferedChain): string {
     ...(restored
       ? [
           `It continues chain ${restored.chainId} from height ${restored.height}, root ${restored.stateRoot}, with the money, institutions and governance keys of that checkpoint. Last settled height: ${restored.settledHeight}. It starts on ${utcDayOf(genesis.time)}.`,
+          ...(restored.shards
+            ? [`It takes no payments until it has heard from the shards ${restored.shards.join(", ")}.`]
+            : []),
           ...correctionLines(chain),
         ]
       : [...moneyLines(genesis), ...controlLines(genesis)]),

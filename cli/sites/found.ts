@@ -1,6 +1,7 @@
 /** `swarm site found`: makes a genesis from cards, from a company's clusters, or for a single cluster's restore. */
 import { dirname, join } from "node:path";
 import { parseUnambiguousJson } from "../../lib/json.ts";
+import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { found, foundFromCards, type GenesisResult } from "../../operator/sites/found.ts";
 import { openChain } from "../../operator/sites/join.ts";
 import { parseTerms, type Terms, termsOf } from "../../operator/sites/terms.ts";
@@ -9,12 +10,14 @@ import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
 import { type Card, cardSchema } from "../../protocol/ledger/state/governance/site-card.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
+import { listObjects } from "../cluster/api-reads.ts";
 import { type AccessOptions, type FoundAccess, openAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { applySite, fetchSignedCard, type SiteAccess } from "./card.ts";
 import { confirm, describeChain, notConfirmed } from "./describe-chain.ts";
 import { type RestoreOptions, readRestorePoint } from "./recovery.ts";
+import { withShardsBeside } from "./shards-beside.ts";
 import { withSigners } from "./signers.ts";
 import { awaitCard, fetchGenesis, joinChain, previewJoin } from "./site-steps.ts";
 
@@ -47,6 +50,8 @@ export async function foundChain(
 ): Promise<ExitCode> {
   if (options.corrections !== undefined && options.from === undefined)
     return output.fail(exitCodes.usage, "--corrections needs --from.");
+  if (options.shards !== undefined && options.from === undefined)
+    return output.fail(exitCodes.usage, "--shards needs --from.");
   using clients = new DisposableStack();
   const contexts = options.context?.split(",") ?? [];
   const open = (context = contexts[0]) => {
@@ -113,7 +118,10 @@ async function restoreSingleCluster(manifest: string, { open, options, output, r
     return failed(exitCodes.usage, `${site.name} is one of several sites: name the terms and all cards.`);
   const got = await awaitCard(site.cluster, site.name, options.timeout * 1_000, output.error);
   if (got.kind === "failed") return got;
-  return present(found(termsOf(site.name, site.spec), [got.card], Date.now(), restored), output);
+  const swarms = await listObjects(site.cluster, validatorSwarms);
+  if (swarms.kind === "failed") return swarms;
+  const point = restored && !site.spec.links?.[0] ? withShardsBeside(restored, site.name, swarms.objects) : restored;
+  return present(found(termsOf(site.name, site.spec), [got.card], Date.now(), point), output);
 }
 
 async function foundInClusters(

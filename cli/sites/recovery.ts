@@ -24,10 +24,15 @@ export interface RestoreOptions {
   readonly settledHeight?: number;
   /** YAML file with a list of changes. */
   readonly corrections?: string;
+  /** Names of shards, with commas between them. */
+  readonly shards?: string;
 }
 
 /** `from`: the name of a SwarmCheckpoint, or a .json file with a line of `checkpoint list`. */
-export async function readRestorePoint(from: string, { settledHeight, corrections }: RestoreOptions, open: OpenAccess) {
+export async function readRestorePoint(from: string, options: RestoreOptions, open: OpenAccess) {
+  const { settledHeight, corrections } = options;
+  const shards = restorePointSchema.shape.shards.safeParse(options.shards?.split(","));
+  if (!shards.success) return failed(exitCodes.usage, "--shards needs the names of shards, with commas between them.");
   const changes = corrections === undefined ? undefined : readCorrections(corrections);
   if (changes?.kind === "failed") return changes;
   const read = from.endsWith(".json") ? readListEntry(from) : await readCheckpoint(from, open);
@@ -39,6 +44,7 @@ export async function readRestorePoint(from: string, { settledHeight, correction
     stateRoot,
     settledHeight: settledHeight ?? height,
     corrections: changes?.actions,
+    shards: shards.data,
   }).data;
   return point && read.isVerified
     ? ({ kind: "point", point } as const)

@@ -312,9 +312,21 @@ describe("a hostile shard", () => {
     const formerHomes = [{ name: "p", leftAt: linked.now, height: 1 }];
     Object.assign(linked.ledger("p").state.institutions[1]!, { home: "hub", moves: 99, formerHomes });
     renew();
-    expect(begin(1, "hub")).toEqual(restored === "hub" ? "" : expect.stringMatching(/only p reports/));
+    expect(begin(1, "hub")).toBe("");
+    expect(linked.ledger("hub").state.institutions[1]!.formerHomes).toMatchObject([{ name: "q" }]);
     forge("p", 1, 0, 100);
-    expect(balances()[1]).toEqual({ [restored === "hub" ? "hub" : "q"]: 100 });
+    expect(balances()[1]).toEqual({ hub: 100 });
+  });
+
+  test("is not believed about another shard's bank while that shard has yet to answer", () => {
+    const { linked, begin } = start("p", "q");
+    linked.checkpoint("hub")();
+    const formerHomes = [{ name: "p", leftAt: linked.now, height: 1 }];
+    Object.assign(linked.ledger("p").state.institutions[1]!, { home: "hub", moves: 99, formerHomes });
+    linked.relink("p");
+    linked.relay("hub", "p");
+    linked.relay("p", "hub");
+    expect(begin(1, "hub")).toMatch(/only p reports/);
   });
 
   test("gets no bank by claiming a lost move, and its own restore ends the claim", () => {

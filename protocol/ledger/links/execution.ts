@@ -17,7 +17,7 @@ import { adoptPage, type LinkedState } from "./adoption.ts";
 import { buildDirectory, type Directory } from "./directory.ts";
 import { judgePacket, type PacketVerdict, type Receiver, type TakenPacket } from "./judgement.ts";
 import { departingShare, releaseShares } from "./moved-shares.ts";
-import { awaitLostMoves, endRecoveries, reportRecovery } from "./recovery.ts";
+import { endRecoveries, reportRecovery } from "./recovery.ts";
 import { hear, Roster } from "./roster.ts";
 import { coverDebitCaps, followHub, followShard, SweepBook, sweep } from "./sweeps.ts";
 
@@ -146,8 +146,7 @@ export class LinkExecution {
       ? followHub(book, before, state, outbox)
       : { ...followShard(book, state, now, outbox), ahead: now.recovering && outbox.ahead };
     const read = { ...hear(booked, outbox), peer, height, time, departures: outbox.departures };
-    const next = { ...state, links: withLink(state.links, read) };
-    return now.unheard ? awaitLostMoves(next, read) : next;
+    return { ...state, links: withLink(state.links, read) };
   }
 
   private publishDirectory(state: LinkedState, isGoverned: boolean): LinkedState {

@@ -8,7 +8,7 @@ import { type DirectoryCopy, findLink, type Link, type Outbox } from "../state/l
 import { checkPages, type LinkedState } from "./adoption.ts";
 import { decodeIndex, decodePage, hashOf, type Page, pagesDue } from "./directory.ts";
 import { type Packet, readPacket, verifyPacket } from "./packet.ts";
-import { followsRestore } from "./recovery.ts";
+import { checkReport, followsRestore } from "./recovery.ts";
 import type { Roster } from "./roster.ts";
 
 export interface TakenPacket {
@@ -69,7 +69,7 @@ export function judgePacket(receiver: Receiver, message: PaymentMessage): Packet
 /** Totals name accounts by index, which a restored hub may have lost or given to another bank. */
 function judgeAccounts({ state, roster }: Receiver, { outbox, pages }: Packet, taken: TakenPacket): PacketVerdict {
   if (pages.length > 0 || outbox.directory) return refuse("it is from a hub, and so is this chain");
-  const conflict = roster.check(state, outbox);
+  const conflict = roster.check(state, outbox) || checkReport(state, taken.link, outbox);
   if (conflict) return refuse(conflict);
   // After a restore, the shard's totals may lack debts that the directory will reveal, and its departures would let banks shed them.
   const isEarly = !outbox.ahead && followsRestore(state.links, findLink(state.links, outbox.name)!);

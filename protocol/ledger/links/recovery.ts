@@ -4,7 +4,7 @@
  */
 import type { ChainState } from "../state/chain-state.ts";
 import { type Home, homeOf, isMoving } from "../state/links/homes.ts";
-import type { Link, Links, LostMove, LostMoves } from "../state/links/state.ts";
+import type { Link, Links, LostMove, LostMoves, Outbox } from "../state/links/state.ts";
 
 /** Returns the moves with the bank's newest one if a shard's row for it is ahead of the hub's, and otherwise without. */
 export function noteMove(ahead: LostMoves | undefined, index: number, own: Home | undefined, theirs: Home = {}) {
@@ -54,24 +54,26 @@ export const lostMovesOf = (links: Links | undefined, index: number, bank: Home)
  * Returns which of the reports that name one new home the hub believes; undefined if none. Governors vouch for that home
  * alone, and a shard that passed for the old one could take the bank's money.
  */
-export function chooseReport({ all, awaitsShards }: Links, bank: Home, reports: readonly ReportedMove[]) {
+export function chooseReport({ all }: Links, bank: Home, reports: readonly ReportedMove[]) {
   const next = (bank.moves ?? 0) + (isMoving(bank) ? 2 : 1);
   const credible =
     reports.find(({ by, home }) => by === home || by === homeOf(bank)) ??
     reports.find(({ moves, from }) => moves === next && from === homeOf(bank));
   if (credible) return credible;
   // If several moves were lost, only the shards between the two ends may know of them.
-  const haveAllAnswered = awaitsShards && all.every(({ recovering, ahead }) => !recovering || ahead);
+  const haveAllAnswered = all.every(({ recovering, ahead }) => !recovering || ahead);
   return haveAllAnswered && reports.every(({ from }) => from === reports[0]!.from) ? reports.at(-1) : undefined;
 }
 
 /**
- * At a restored hub, after a link's first report: waits if that names a lost move. The hub may not be waiting yet, because
- * it cannot tell a link that it has lost from a new one.
+ * At the hub: returns why it cannot take a shard's report; "" if it can. Only a hub that has waited since its restore
+ * may learn of a lost move. Any other may have paid that bank's resends, and the shard's money would pay them again.
  */
-export function awaitLostMoves<State extends ChainState & { readonly links: Links }>(state: State, link: Link): State {
-  const hasLost = listLostMoves(link, state.institutions).length > 0;
-  return hasLost ? { ...state, links: { ...state.links, awaitsShards: true } } : state;
+export function checkReport({ links, institutions }: ChainState, link: Link, outbox: Outbox): string {
+  const [lost] = links?.awaitsShards && link.recovering ? [] : listLostMoves(outbox, institutions);
+  if (!lost) return "";
+  const bank = institutions[lost[0]]?.bic ?? "a bank";
+  return `${link.name} reports a move of ${bank} that the hub has gone on without: restore ${link.name} from before that move`;
 }
 
 /** At the hub: ends the recovery of each link whose shard is known not to be ahead, and its own with the last. */

@@ -407,58 +407,70 @@ describe("a hub that is restored with only retired shards", () => {
 
   test("hears of the moves into a shard whose reopening it has lost", () => {
     const linked = retired();
-    const restore = linked.checkpoint("hub");
+    const restore = linked.checkpoint("hub", undefined, ["p"]);
     relinkAll(linked);
     for (const step of ["begin", "finish"] as const) expect(stepMove(linked, step, [1], "p")).toBe("");
     restore();
+    expect(pay(linked, "hub", 1, 0, 1)).toBe("not-home");
     relinkAll(linked);
     expect(linked.ledger("hub").state.links!.all[0]!.ahead).toEqual({ 1: { moves: 1, home: "p", from: "hub" } });
   });
 });
 
 describe("a hub that is restored to before its only shard", () => {
-  /** Returns the chains after that restore. These banks had moved to the shard p. */
-  function restored(moved: readonly number[]) {
+  /** Returns the chains after that restore, whose genesis names `shards`. Bank 0 had moved to the shard p, and paid 30. */
+  function restored(shards?: string[]) {
     const linked = new LinkedChains([], banksAt(["hub", "hub"], 100));
     linked.execute("hub");
-    const restore = linked.checkpoint("hub");
+    const restore = linked.checkpoint("hub", undefined, shards);
     linked.add("p");
     linked.relayAll();
-    for (const bank of moved)
-      for (const step of ["begin", "finish"] as const) expect(stepMove(linked, step, [bank], "p")).toBe("");
+    const restoreShard = linked.checkpoint("p");
+    for (const step of ["begin", "finish"] as const) expect(stepMove(linked, step, [0], "p")).toBe("");
+    expect(pay(linked, "p", 0, 1, 30)).toBe("settled");
     restore();
-    linked.relink("p");
-    return linked;
+    return { linked, restoreShard };
   }
 
-  test("stops paying when that shard reports a lost move, until the move is repeated", () => {
-    const linked = restored([0]);
-    expect(pay(linked, "p", 0, 1, 30)).toBe("settled");
-    linked.relayAll();
+  test("pays nothing until that shard has reported, and its move is repeated", () => {
+    const { linked } = restored(["p"]);
     expect(pay(linked, "hub", 0, 1, 30)).toBe("not-home");
+    expect(linked.govern("hub", open("new"))).toMatch(/p has not said yet/);
     expectSnapshotsHold(linked);
+    relinkAll(linked);
+    expect(pay(linked, "hub", 0, 1, 30)).toBe("not-home");
     for (const step of ["begin", "finish"] as const) expect(stepMove(linked, step, [0], "p")).toBe("");
     linked.relayAll();
     expect([linked.balance("p", 0), linked.balance("hub", 1)]).toEqual([70, 130]);
     expect([pay(linked, "hub", 0, 1, 1), pay(linked, "hub", 1, 0, 1)]).toEqual(["not-home", "settled"]);
   });
 
-  test("stops waiting for a report that governors do not believe", () => {
-    const linked = restored([0]);
-    linked.relayAll();
-    expect(pay(linked, "hub", 1, 0, 1)).toBe("not-home");
-    linked.govern("hub", { kind: "set-link", name: "p", peer: linked.peer("p"), assumeNothingLost: true });
-    linked.relayAll();
+  test.each([
+    ["was not told of it", undefined, undefined],
+    ["has given it up", ["p"], "set-link"],
+    ["has retired it", ["p"], "retire-link"],
+  ] as const)("takes nothing from that shard until it has lost the move too, if it %s", (_, shards, kind) => {
+    const { linked, restoreShard } = restored(shards && [...shards]);
+    const waiver = { name: "p", assumeNothingLost: true } as const;
+    const action = kind === "set-link" ? { kind, ...waiver, peer: linked.peer("p") } : kind && { kind, ...waiver };
+    if (action) expect(linked.govern("hub", action)).toBe("");
+    expect(pay(linked, "hub", 0, 1, 30), "the resend").toBe("settled");
+    relinkAll(linked);
+    expect(linked.relay("p", "hub")).toBe("packet-refused");
     expect(pay(linked, "hub", 1, 0, 1)).toBe("settled");
+    restoreShard();
+    relinkAll(linked);
+    expect(receipts(linked)).toEqual(allTaken);
+    expect([linked.balance("hub", 0), linked.balance("hub", 1)]).toEqual([71, 129]);
   });
 
-  test("never stops for a shard without such a report, which may be a new one", () => {
-    const linked = restored([]);
-    for (let round = 0; round < 2; round++) {
-      expect(pay(linked, "hub", 0, 1, 1)).toBe("settled");
-      linked.relay("hub", "p");
-      linked.relay("p", "hub");
-    }
+  test("never stops for a shard that is added later", () => {
+    const linked = new LinkedChains([], banksAt(["hub", "hub"], 100));
+    linked.execute("hub");
+    linked.checkpoint("hub")();
+    linked.add("p");
     expect(pay(linked, "hub", 0, 1, 1)).toBe("settled");
+    linked.relayAll();
+    expect([pay(linked, "hub", 0, 1, 1), receipts(linked)]).toEqual(["settled", allTaken]);
   });
 });

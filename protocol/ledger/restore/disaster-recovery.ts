@@ -102,7 +102,7 @@ export function restoredState(
     reputation: first.reputation,
     ...(state.attendance && { attendance: undefined }),
     queueRounds: first.queueRounds,
-    ...restoredSections(state),
+    ...restoredSections(state, genesis),
     restoredTime: state.restoredTime ?? content.time,
   };
   // A lost block may have cancelled a pending payment, and no checkpoint has its private payload.

@@ -2,8 +2,8 @@
 
 import { groupsSchema, type NettingGroup, needsWriter } from "../../netting/group.ts";
 import { restoredGroup } from "../../netting/notices.ts";
-import type { Shard } from "./links/peer.ts";
-import { type Links, linksOfShard, linksRoot, linksSchema, restoredLinks } from "./links/state.ts";
+import type { Peer, Shard } from "./links/peer.ts";
+import { type Links, linksOfShard, linksRoot, linksSchema, noLinks, restoredLinks, withShards } from "./links/state.ts";
 
 /** A section is absent while its extension is unused. */
 export interface Sections {
@@ -23,11 +23,17 @@ export const committedValues = ({ netting = [] }: Sections): readonly object[] =
 /** Returns the roots that follow those values: of the sections whose parts are proven one by one. */
 export const committedRoots = ({ links }: Sections): readonly Uint8Array[] => (links ? [linksRoot(links)] : []);
 
-/** Returns the sections with which a restored chain begins. */
-export const restoredSections = ({ netting, links }: Sections): Sections => ({
-  ...(netting && { netting: netting.map(restoredGroup) }),
-  ...(links && { links: restoredLinks(links) }),
-});
+type Founding = Pick<Peer, "faultModel" | "members"> & {
+  readonly restored?: { readonly shards?: readonly string[] | undefined } | undefined;
+};
+
+/** Returns the sections with which a restored chain begins. `genesis`: its own. */
+export function restoredSections({ netting, links }: Sections, genesis: Founding): Sections {
+  const { shards = [] } = genesis.restored ?? {};
+  // A chain with netting groups could neither renew nor retire a link, and would wait for ever.
+  const all = shards.length > 0 && !netting && !links?.shard ? withShards(links ?? noLinks, shards, genesis) : links;
+  return { ...(netting && { netting: netting.map(restoredGroup) }), ...(all && { links: restoredLinks(all) }) };
+}
 
 /** Returns the public keys that may sign transactions, each with its holder's name for messages. */
 export const sectionSigners = ({ netting = [] }: Sections) =>

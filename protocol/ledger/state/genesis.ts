@@ -15,6 +15,7 @@ import { controlsSchema } from "./institutions/controls.ts";
 import { leiSchema } from "./institutions/lei.ts";
 import { secondReferences } from "./institutions/second-reference.ts";
 import { shardNameSchema, shardSchema } from "./links/peer.ts";
+import { maxLinks } from "./links/state.ts";
 import { maxLearners, maxMembers } from "./membership/seat-limits.ts";
 import {
   checkSeatsAsGranted,
@@ -181,6 +182,8 @@ export const restorePointSchema = z.strictObject({
   settledHeight: z.int().min(1),
   /** Governance actions that apply to the checkpoint's state. `parseCorrections` checks them. */
   corrections: z.array(z.record(z.string(), z.unknown())).max(maxCorrections).optional(),
+  /** Names of shards that a restored hub waits for, also if the checkpoint has no open link to them. */
+  shards: z.array(shardNameSchema).max(maxLinks).optional(),
 });
 export type RestorePoint = z.output<typeof restorePointSchema>;
 

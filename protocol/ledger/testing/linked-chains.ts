@@ -112,8 +112,8 @@ export class LinkedChains {
   }
 
   /** Takes a checkpoint. The function that it returns replaces the chain by one restored from it, not yet linked. */
-  checkpoint(name: string, corrections?: ActionDocument[]): () => void {
-    const point = restorePoint(this.ledger(name), `${name}-restored-${++this.restores}`, 0, corrections);
+  checkpoint(name: string, corrections?: ActionDocument[], shards?: string[]): () => void {
+    const point = restorePoint(this.ledger(name), `${name}-restored-${++this.restores}`, 0, corrections, shards);
     return () => void this.chains.set(name, createSignedChain(...point));
   }
 

@@ -89,10 +89,11 @@ export function restorePoint(
   name = "restored",
   afterMs = 0,
   corrections?: ActionDocument[],
+  shards?: string[],
 ) {
   const content = unwrap(decodeSnapshot(ledger.snapshot()));
   const { height, root: stateRoot } = ledger.executed;
-  const restored = { chainId: ledger.state.chainId, height, stateRoot, settledHeight: height, corrections };
+  const restored = { chainId: ledger.state.chainId, height, stateRoot, settledHeight: height, corrections, shards };
   const chain = testGenesis({
     members: membersNamed(name),
     institutions: [],

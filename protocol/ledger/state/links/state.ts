@@ -2,9 +2,10 @@
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { z } from "zod";
 import { memoizeWeakly } from "../../../../lib/memoize.ts";
-import { concat } from "../../../codec/binary-reader-writer.ts";
+import { concat, toHex } from "../../../codec/binary-reader-writer.ts";
 import { flatHash } from "../../../codec/flat-hash.ts";
 import { buildMerkleTree, hashChunks, type MerkleTree, mixedRoot, treeRoot } from "../../../codec/merkle.ts";
+import { digest } from "../../../consensus/types.ts";
 import { canonicalJson } from "../../canonical-json.ts";
 import { packedShareSchema } from "../share-limits.ts";
 import { homeNameSchema, type Peer, peerSchema, type Shard, shardNameSchema } from "./peer.ts";
@@ -183,6 +184,21 @@ export const linksOfShard = ({ name, hub }: Shard): Links => ({
   shard: name,
   all: [newLink(name, hub)],
 });
+
+/** Returns the id that a restored hub has for a shard of which it knows only the name. No chain has it. */
+export const unknownChainOf = (name: string): Peer["chainId"] => digest(toHex(flatHash(encodeJson({ unknown: name }))));
+
+/**
+ * Returns a hub's links with an open one for each of these shards, which it may have opened after its checkpoint.
+ * `own`: the hub itself. Its keys stand in until `set-link` names the shard's, and they sign nothing for that chain id.
+ */
+export function withShards(links: Links, names: readonly string[], own: Pick<Peer, "faultModel" | "members">): Links {
+  const members = own.members.map(({ blsKey, peerKey, power }) => ({ blsKey, peerKey, power }));
+  return names.reduce((next, name) => {
+    const peer = { chainId: unknownChainOf(name), epoch: 0, faultModel: own.faultModel, members, time: 0 };
+    return withLink(next, { ...(findLink(next, name) ?? newLink(name, peer)), retired: undefined });
+  }, links);
+}
 
 /**
  * A restored shard reads the whole directory again, because a correction may have changed its copy. A restored hub has

@@ -49,12 +49,10 @@ export const linkMutants: readonly Mutant[] = [
     test: { file: `${folder}/way-back.test.ts`, title: "do not come back with their packet" },
   },
   {
-    name: "links: a hub pays on although a lost link reports a move",
-    breaks: "a bank pays on at most one chain",
-    edits: [
-      { file: `${folder}/execution.ts`, search: "now.unheard ? awaitLostMoves(next, read) : next", replace: "next" },
-    ],
-    test: { file: `${folder}/way-back.test.ts`, title: "stops paying when that shard reports" },
+    name: "links: a hub that has paid again takes a shard with a lost move",
+    breaks: "a bank pays nothing twice",
+    edits: [{ file: `${folder}/judgement.ts`, search: " || checkReport(state, taken.link, outbox)", replace: "" }],
+    test: { file: `${folder}/way-back.test.ts`, title: "takes nothing from that shard" },
   },
   {
     name: "links: a packet that was held back renews the directory",

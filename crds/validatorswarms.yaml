@@ -3010,7 +3010,7 @@ spec:
                       type: object
                       properties:
                         reconciledUntil:
-                          description: "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild, and then detects no duplicates of their payments."
+                          description: "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild. Its banks then get 410 for an unknown pacs.008 that was created up to this time."
                           type: string
                           pattern: ^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$
                           maxLength: 20

@@ -5,7 +5,8 @@
 
 import type { Work } from "../../lib/async/slices.ts";
 import { secondReferences } from "../../protocol/ledger/state/institutions/second-reference.ts";
-import { earliestZoneMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { hubName } from "../../protocol/ledger/state/links/peer.ts";
+import { dayMs, earliestZoneMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { type Directory, formerReferencesOf, idProfileOf } from "../chain/participant-directory.ts";
 import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
@@ -24,50 +25,106 @@ import type { SearchScope } from "../search/known-payment.ts";
 import { homesOf } from "../search/known-payment.ts";
 import type { View } from "./views.ts";
 
+const isMarked = ({ header: { copy, possibleDuplicate } }: CreditTransfer): boolean =>
+  copy === "DUPL" || possibleDuplicate === "true" || possibleDuplicate === "1";
+
 /** Returns whether the document was created before the duplicate window, or its header calls it a possible duplicate. */
 export function mayBeOldCopy(
   { archives = [], directory }: LookupScope,
   transfer: CreditTransfer,
   time: number,
 ): boolean {
-  if (archives.length === 0 || transfer.type.recordType === "notice") return false;
-  const { copy, possibleDuplicate } = transfer.header;
-  if (copy === "DUPL" || possibleDuplicate === "true" || possibleDuplicate === "1") return true;
+  if (transfer.type.recordType === "notice") return false;
+  if (isMarked(transfer)) return true;
+  if (archives.length === 0) return false;
   // A time without a zone may be local.
   const created = parseDateTime(transfer.group.creationTime ?? "") ?? Number.POSITIVE_INFINITY;
   return created < time + earliestZoneMs - directory.duplicateWindow;
 }
 
-/** Returns `settled` for each payment whose UETR has settled at any time, in any home; undefined without an answer. */
-export async function findOldCopies(view: View, payments: readonly Payment[]): Promise<readonly Verdict[] | undefined> {
-  const verdicts = payments.map((): Verdict => "not-settled");
+/**
+ * A marked document is paid only if the records reach back this far, or to the chain's beginning, ms. Without a bound, an
+ * archive whose oldest blocks have expired would refuse all such documents for good.
+ */
+const MARK_REACH_MS = 365 * dayMs;
+
+/**
+ * Returns `settled` for each payment that has settled at any time, in any home; undefined without an answer. In a marked
+ * document, one that may have is `no-longer-known`: its bank relies on this check.
+ */
+export async function findOldCopies(
+  view: View,
+  transfer: CreditTransfer,
+  payments: readonly Payment[],
+): Promise<readonly Verdict[] | undefined> {
+  const marked = isMarked(transfer);
+  const since = view.now() - MARK_REACH_MS;
+  // A copy that has lost its UETR shares only a second reference with its original, which may have been another one.
+  const hasChanged = hasChangedReference(view, since);
+  const asked = payments.flatMap((payment, at): Asked[] => {
+    const { uetr, reference, transaction } = payment;
+    if (!marked || transaction.uetr !== undefined || !reference) return [{ at, uetr, since: 0 }];
+    const others = hasChanged ? otherReferencesOf(view, payment, idsInDocument(transfer)) : [];
+    return [{ uetr }, { reference }, ...others].map((ids) => ({ at, ...ids, since: 0 }));
+  });
+  const unlessFound = marked && hasGaps(view, transfer, since) ? "no-longer-known" : "not-settled";
+  const verdicts = payments.map((): Verdict => unlessFound);
   for (const home of homesOf(view, view.institution)) {
-    const settled = home && (await findSettled({ ...home, books: undefined, otherHomes: [] }, payments));
-    if (settled === undefined) return undefined;
-    for (const at of settled) verdicts[at] = "settled";
+    const found = home && (await findSettled({ ...home, books: undefined, otherHomes: [] }, asked, since));
+    if (found === undefined) return undefined;
+    for (const [i, { at }] of asked.entries())
+      if (found[i] === "settled" || (marked && found[i] === "no-longer-known" && verdicts[at] !== "settled"))
+        verdicts[at] = found[i]!;
   }
-  return verdicts;
+  if (!marked || !view.books) return verdicts;
+  const netted = await view.books.checkIds(payments);
+  return netted?.map((verdict, at) => (verdict === "settled" ? verdict : verdicts[at]!));
 }
 
-async function findSettled(scope: SearchScope, payments: readonly Payment[]): Promise<readonly number[] | undefined> {
-  const settled: number[] = [];
-  const [ofNoId] = (await wasSettled({ ...scope, archives: [] }, [{ since: 0 }])) ?? [];
-  // A ledger that has forgotten nothing rejects every copy itself.
-  if (ofNoId !== "no-longer-known") return ofNoId && settled;
-  let unknown: Payment | undefined;
-  for (let from = 0; from < payments.length; from += MAX_ARCHIVE_LOOKUPS) {
-    const some = payments.slice(from, from + MAX_ARCHIVE_LOOKUPS);
-    const verdicts = await wasSettled(
-      scope,
-      some.map(({ uetr }) => ({ uetr, since: 0 })),
-    );
-    if (verdicts === undefined) return undefined;
-    for (const [at, verdict] of verdicts.entries()) if (verdict === "settled") settled.push(from + at);
-    unknown ??= some[verdicts.indexOf("no-longer-known")];
-  }
+/** True if the bank may have paid since that time where no archive looks: in a netting group, or a retired shard. */
+function hasGaps({ books, directory, institution, linked }: View, { type }: CreditTransfer, since: number): boolean {
+  const hub = linked?.named(hubName)?.directory ?? directory;
+  const { formerHomes = [] } = hub.institutions.get(institution) ?? {};
+  return (
+    (books !== undefined && type.kind === "pacs.008") ||
+    formerHomes.some(({ name, leftAt }) => leftAt > since && hub.retiredShards.has(name))
+  );
+}
+
+/** One id of the payment at this position. */
+type Asked = Question & { readonly at: number };
+
+/** Returns a verdict for each id on one chain. One that is not found counts as unused if the records reach `since`. */
+async function findSettled(scope: SearchScope, asked: readonly Asked[], since: number) {
+  const live = await wasSettled({ ...scope, archives: [] }, asked);
+  if (!live || !scope.archives?.length) return live;
+  const verdicts = await askAboutForgotten(scope, asked, live, 0);
+  const unknown = verdicts && asked.find(({ uetr }, at) => uetr && verdicts[at] === "no-longer-known");
+  if (!unknown) return verdicts;
   // An archive that began late or has dropped its oldest blocks will never know. One that is behind will.
-  const isBehind = unknown && (await findById(scope, "sent", { uetr: unknown.uetr })) === undefined;
-  return isBehind ? undefined : settled;
+  const isBehind = (await findById(scope, "sent", { uetr: unknown.uetr })) === undefined;
+  return isBehind ? undefined : askAboutForgotten(scope, asked, verdicts, since);
+}
+
+/** Returns the verdicts with those that were `no-longer-known` asked again, as many at once as the archive takes. */
+async function askAboutForgotten(
+  scope: SearchScope,
+  asked: readonly Asked[],
+  known: readonly Verdict[],
+  since: number,
+) {
+  const verdicts = [...known];
+  const open = [...known.keys().filter((at) => known[at] === "no-longer-known")];
+  for (let from = 0; from < open.length; from += MAX_ARCHIVE_LOOKUPS) {
+    const some = open.slice(from, from + MAX_ARCHIVE_LOOKUPS);
+    const answers = await wasSettled(
+      scope,
+      some.map((at) => ({ ...asked[at]!, since })),
+    );
+    if (answers === undefined) return undefined;
+    for (const [i, at] of some.entries()) verdicts[at] = answers[i]!;
+  }
+  return verdicts;
 }
 
 /** A payment's ids, with its position in its document. */

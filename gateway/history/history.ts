@@ -164,7 +164,7 @@ export class BankHistory {
     const deadline = ended && ended.until + referencePauseMs;
     const questions = () => payments.map(({ uetr, reference }) => ({ uetr, reference, since: chain.now() }));
     return strongestVerdicts([
-      ...(isOld ? [findOldCopies(view, payments)] : []),
+      ...(isOld ? [findOldCopies(view, transfer, payments)] : []),
       ...(isMoved ? [askOtherHomes(view, questions())] : []),
       ...(earlierReferencesOf(view, chain.now()).length > 0
         ? [findUnderOtherReferences({ ...view, awaitsPending: true }, payments, idsInDocument(transfer), deadline)]

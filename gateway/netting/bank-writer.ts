@@ -150,7 +150,7 @@ export class BankWriter implements WriterApi, MemberBank {
     // No request may see a registration without its fence.
     for (const group of groups) this.memberships.get(journalName(group))!.latest = group;
     const fence = newestWriters(groups).get(bic)?.fence;
-    this.fence = { token: tokenOf(fence), closesAt: fence?.closesAt ?? 0 };
+    this.fence = { token: tokenOf(fence), closesAt: fence?.closesAt ?? 0, reconciledUntil: this.reconciledUntil() };
     this.updatedAt = performance.now();
     await this.measure();
     if (performance.now() < this.prunedAt + PRUNE_INTERVAL_MS) return;

@@ -31,7 +31,7 @@ import { refusalExpiryOf } from "../submission/unsigned-messages.ts";
 import type { ClosingResult } from "./closing.ts";
 import type { Netting } from "./netting.ts";
 import { toOutcomes } from "./report.ts";
-import { createNettingRoute, followWriter } from "./route.ts";
+import { createNettingRoute, followWriter, refuseSkipped } from "./route.ts";
 import { toKnownPayment } from "./search.ts";
 import {
   CLAIM_MARGIN_MS,
@@ -100,6 +100,8 @@ async function claimIds(
   if (attempt.transfer.type.kind !== "pacs.008") return { kind: "claimed", file, fencingToken: undefined };
   const { fence, ...netted } = await writer.findFile({ messageId });
   if (netted.file) return (await followWriter(attempt, netted)) ?? declineUsedId(options.now(), messageId);
+  const skipped = fence.reconciledUntil ? await refuseSkipped(attempt, fence) : undefined;
+  if (skipped) return skipped;
   const claim = { messageId, until: expiry + CLAIM_MARGIN_MS, token: fence.token };
   const verdicts = await checkIds(writer, file.kind === "checked" ? file.payments : [], claim);
   const isFree = file.kind === "refused" || verdicts.every((verdict) => verdict === "not-settled");

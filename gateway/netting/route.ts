@@ -6,8 +6,9 @@ import { encodeContent } from "../../protocol/netting/content.ts";
 import { unavailable } from "../chain/chains.ts";
 import { idHashOf } from "../chain/id-hash.ts";
 import { calendarIn } from "../chain/participant-directory.ts";
-import { UNDECIDED } from "../history/answers.ts";
+import { forgotten, UNDECIDED } from "../history/answers.ts";
 import { TAKEN } from "../history/copies.ts";
+import { parseDateTime } from "../iso20022/field-validation.ts";
 import type { Payment } from "../iso20022/file-validation.ts";
 import { intendedIn, writePrivateFields } from "../iso20022/private-fields.ts";
 import type { Finding } from "../iso20022/reason-codes.ts";
@@ -22,7 +23,13 @@ import { declineUsedId, type FileResult } from "../submission/submission-results
 import { DUPLICATE_REASONS } from "./admission.ts";
 import { isIdUsed } from "./chain-reads.ts";
 import { toOutcomes, VOIDED } from "./report.ts";
-import { MAX_NETTED_FILE_PAYMENTS, type NettedPayments, type Offer, type WriterApi } from "./writer-api.ts";
+import {
+  MAX_NETTED_FILE_PAYMENTS,
+  type NettedPayments,
+  type Offer,
+  type WriterApi,
+  type WriterFence,
+} from "./writer-api.ts";
 
 const OUTSIDER: Finding = {
   code: "AG01",
@@ -37,7 +44,7 @@ export function createNettingRoute(group: string, writerOf: (bic: string) => Wri
   return {
     async admit(attempt) {
       earlier = await writerOf(attempt.client.bic).findFile({ messageId: attempt.messageId });
-      const known = await followWriter(attempt, earlier);
+      const known = await (earlier.file ? followWriter(attempt, earlier) : refuseSkipped(attempt, earlier.fence));
       if (known) return known;
       const finding = checkFile(attempt);
       if (finding) return { kind: "refused", findings: [finding] };
@@ -81,6 +88,22 @@ export async function followWriter(attempt: SubmissionAttempt, found: NettedPaym
   if (!found.file) return undefined;
   const earlier = await attempt.history.compareNetted(attempt, toOutcomes(found, attempt));
   return earlier.kind === "free" || earlier.kind === "executed" ? undefined : resultOfEarlier(earlier, attempt);
+}
+
+const SKIPPED = forgotten(
+  "the netting writer may have lost this file's payments. If the auditor's records show them as unpaid, send the document with a new creation time",
+);
+
+/** Answers a file, of either route, that is old enough to be in a cycle which the writer has skipped. */
+export async function refuseSkipped(
+  attempt: SubmissionAttempt,
+  { reconciledUntil }: WriterFence,
+): Promise<FileResult | undefined> {
+  if (!reconciledUntil || (parseDateTime(attempt.transfer.group.creationTime ?? "") ?? 0) > reconciledUntil)
+    return undefined;
+  const earlier = await attempt.history.findEarlier(attempt);
+  if (earlier.kind === "executed") return undefined;
+  return earlier.kind === "free" ? SKIPPED : resultOfEarlier(earlier, attempt);
 }
 
 /** Answers a file whose id is used up, perhaps because the writer has just closed a copy of it. */

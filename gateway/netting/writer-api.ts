@@ -77,6 +77,8 @@ export type IdVerdict = "settled" | "pending" | "not-settled";
 export interface WriterFence {
   readonly token: number;
   readonly closesAt: number;
+  /** The writer may lack payments that settled up to this time, ms since the Unix epoch. Absent or 0: it has all. */
+  readonly reconciledUntil?: number | undefined;
 }
 
 /** Reserves the message id and the payment ids of an ordinary message or a refusal, which will carry this token. */

@@ -145,7 +145,7 @@ const schema = z.strictObject({
         .datetime({ offset: true })
         .optional()
         .describe(
-          "The writer skips cycles up to this time that it cannot rebuild. It then detects no duplicates of their payments.",
+          "The writer skips cycles up to this time that it cannot rebuild. Its banks then get 410 for an unknown pacs.008 that was created up to this time.",
         ),
     })
     .refine((all) => (all.writerUrl === undefined) !== (all.port === undefined), "needs either `writerUrl` or `port`")

@@ -112,6 +112,9 @@ export function refuseDuplicates(attempt: SubmissionAttempt, file: CheckedFile):
 
 const NEEDS_UETR = "it is needed for a payment without your former second reference, while the ledger remembers those";
 
+const MARKED_AND_UNKNOWN =
+  "is marked as a possible duplicate, and whether it has settled before is no longer known. If you know that it has not, send the document without the mark";
+
 async function refuseHidden(
   attempt: SubmissionAttempt,
   file: CheckedFile,
@@ -120,7 +123,10 @@ async function refuseHidden(
   const { client, history, transfer } = attempt;
   // During the lookups a change may take effect, or a former home may fall silent, so this is read before them.
   const former = history.earlierReferences(attempt.judgedAt);
-  const judged = await refuseSettled(attempt, file, await verdicts);
+  const found = await verdicts;
+  const unknown = file.payments[found?.indexOf("no-longer-known") ?? -1];
+  if (unknown) return forgotten(`transaction ${unknown.index + 1} ${MARKED_AND_UNKNOWN}`);
+  const judged = await refuseSettled(attempt, file, found);
   if (judged.kind !== "checked" || former.length === 0 || transfer.type.followsUp) return judged;
   // Its original may have been paid with only a UETR, and then nothing would recognise this copy.
   function check(payment: Payment): Payment | Finding {

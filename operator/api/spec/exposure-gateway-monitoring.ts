@@ -140,7 +140,7 @@ const nettingWriter = z
       .optional()
       .meta({
         description:
-          "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild, and then detects no duplicates of their payments.",
+          "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild. Its banks then get 410 for an unknown pacs.008 that was created up to this time.",
       }),
     storage: z
       .strictObject({

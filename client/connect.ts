@@ -8,6 +8,7 @@ import { readTls, type TlsFiles, type TlsPems } from "../lib/service/tls-files.t
 import { SecurityLogService } from "../protocol/proto/validator/v1/security_log_pb.js";
 import { AdminService, SettlementService } from "../protocol/proto/validator/v1/validator_pb.js";
 import { undecoded } from "./decoding.ts";
+import { overInterchangeable } from "./interchangeable-servers.ts";
 import { createValidatorTransport } from "./transport.ts";
 
 const undecodedMethods = {
@@ -58,10 +59,8 @@ const defaultMaxBytes = 17 << 20;
 /** Above the largest directory that fits into `defaultMaxBytes`. */
 const defaultMaxHeapBytes = 256 << 20;
 
-/** Connects at the first call, and again after a loss. `url` is `http://…` or `https://…`. */
-export function connectValidator(url: string, options: ConnectOptions = {}): Connection {
-  const { maxBytes = defaultMaxBytes, maxHeapBytes = defaultMaxHeapBytes } = options;
-  const { tls, pinnedTo, wrapTransport = (transport) => transport } = options;
+function openServer(url: string, options: ConnectOptions) {
+  const { tls, pinnedTo, maxHeapBytes = defaultMaxHeapBytes } = options;
   const pinned = pinnedTo && pinToSite(pinnedTo);
   function sessionOptions(): SecureClientSessionOptions {
     const { ca, ...identity } = tls?.() ?? {};
@@ -70,8 +69,15 @@ export function connectValidator(url: string, options: ConnectOptions = {}): Con
     return ca === undefined ? identity : { ...identity, ...parseTrustStore(ca) };
   }
   const session = createSession(url, sessionOptions, options);
-  const limitedTo = (limit: number) =>
-    clientsOver(wrapTransport(createValidatorTransport(url, session, { maxBytes: limit, maxHeapBytes })));
+  const transportOf = (maxBytes: number) => createValidatorTransport(url, session, { maxBytes, maxHeapBytes });
+  return { session, transportOf };
+}
+
+/** Connects at the first call, and again after a loss. `url` is `http://…` or `https://…`. */
+export function connectValidator(url: string, options: ConnectOptions = {}): Connection {
+  const { maxBytes = defaultMaxBytes, wrapTransport = (transport) => transport } = options;
+  const { session, transportOf } = openServer(url, options);
+  const limitedTo = (limit: number) => clientsOver(wrapTransport(transportOf(limit)));
   return {
     ...limitedTo(maxBytes),
     limitedTo,
@@ -80,6 +86,26 @@ export function connectValidator(url: string, options: ConnectOptions = {}): Con
     roundTripMs: session.roundTripMs,
     close: session.end,
     [Symbol.dispose]: session.end,
+  };
+}
+
+/** Connects to servers that give the same answers, so that a call fails only if it fails at all of them. */
+export function connectInterchangeable(
+  urls: readonly string[],
+  { wrapTransport = (transport) => transport, ...options }: ConnectOptions,
+): Clients & Pick<Connection, "isSilent" | "close"> {
+  const servers = urls.map((url) => openServer(url, options));
+  const maxBytes = options.maxBytes ?? defaultMaxBytes;
+  const targets = servers.map(({ session, transportOf }) => ({
+    transport: transportOf(maxBytes),
+    isSilent: session.isSilent,
+  }));
+  return {
+    ...clientsOver(wrapTransport(targets.length === 1 ? targets[0]!.transport : overInterchangeable(targets))),
+    isSilent: () => targets.every(({ isSilent }) => isSilent()),
+    close(...reason) {
+      for (const { session } of servers) session.end(...reason);
+    },
   };
 }
 

@@ -278,6 +278,10 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                blockTime:
+                  description: Time of the block at that height.
+                  type: string
+                  format: date-time
                 epoch:
                   description: Epoch of the checkpoint.
                   type: integer

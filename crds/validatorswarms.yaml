@@ -174,7 +174,7 @@ spec:
                         minimum: 1
                         maximum: 1000000
                       role:
-                        description: Most leaders come from the Primary while it is healthy, and then from the Secondary. The archiver and checkpoint jobs run in the Audit region. Votes and quorums do not change.
+                        description: Most leaders come from the Primary while it is healthy, and then from the Secondary. The first destination's archiver and checkpoint jobs run in the Audit region. Votes and quorums do not change.
                         type: string
                         enum:
                           - Primary
@@ -1735,7 +1735,7 @@ spec:
                         - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
                           message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
                     second:
-                      description: "Second destination, which keeps payments going while the first is away, and fills it afterwards. It gets the same personal data, so a zone's must be inside the zone. Default: none."
+                      description: "Second destination, which keeps payments going while the first is away, and fills it afterwards. It has an archiver of its own, unless the first is a pvc. It gets the same personal data, so a zone's must be inside the zone. Default: none."
                       type: object
                       required:
                         - objectStore
@@ -1810,7 +1810,7 @@ spec:
                               - rule: self.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
                                 message: Must be lower-case letters, digits and dashes, start with a letter, and be at most 40 characters.
                           second:
-                            description: "Second destination, which keeps payments going while the first is away, and fills it afterwards. It gets the same personal data, so a zone's must be inside the zone. Default: none."
+                            description: "Second destination, which keeps payments going while the first is away, and fills it afterwards. It has an archiver of its own, unless the first is a pvc. It gets the same personal data, so a zone's must be inside the zone. Default: none."
                             type: object
                             required:
                               - objectStore
@@ -5391,6 +5391,31 @@ spec:
                         - Unknown
                     message:
                       description: The state in a sentence.
+                      type: string
+                      maxLength: 1024
+                recoveryPoint:
+                  description: What a restore would lose if all validators' volumes were lost now. Unset in hibernation.
+                  type: object
+                  required:
+                    - basis
+                    - message
+                  properties:
+                    basis:
+                      description: "Archive: a restore replays the archive on a checkpoint. Checkpoint: the swarm has no archive in a bucket. None: it has no checkpoint to begin with."
+                      type: string
+                      enum:
+                        - Archive
+                        - Checkpoint
+                        - None
+                        - Unknown
+                    seconds:
+                      description: "A restore would lose at most the blocks of so many seconds, rounded up. 0: nothing has happened since. Unset with None and Unknown."
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    message:
+                      description: The same in a sentence.
                       type: string
                       maxLength: 1024
                 gatewayGroups:

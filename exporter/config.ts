@@ -50,8 +50,8 @@ export const exporterSchema = z
           archive: z.boolean().default(false).describe("Whether it is an archiver."),
         }),
       )
-      .max(maxIdentities + 1)
-      .describe("Validators, and the main archiver with `archive: true`."),
+      .max(maxIdentities + 2)
+      .describe("Validators, and the main archivers with `archive: true`."),
     tls: tlsFiles.optional().describe("PEM files for calls to the sources."),
     listen: z
       .strictObject({ host, port })

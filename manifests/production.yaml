@@ -152,7 +152,7 @@ spec:
   archive:
     destination: { objectStore: archive }
     keyStore: keys
-    # In another region, so that payments go on while the first store is away.
+    # In another region, and with an archiver of its own. Either archiver is enough for payments, lookups and audit trails.
     second: { objectStore: archive-2, keyStore: keys-2 }
     zones:
       - name: EU

@@ -11,6 +11,7 @@ import { idOf, isRecord, type ObjectId, type StoredObject } from "./kube/object-
 import type { Validators } from "./observe/validator-client-interface.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 import { byZone, powerOf } from "./plan/placement.ts";
+import { findRecoveryPoint, hasReplayableArchive } from "./plan/recovery-point.ts";
 import { describeAnnounced } from "./reconcile/announced-changes.ts";
 import { rolloutMetricNames, updateRolloutMetrics } from "./rollout-metrics.ts";
 
@@ -47,6 +48,7 @@ const swarmMetricNames = [
   "operator_canary_stage",
   "operator_disruption_started_timestamp_seconds",
   "operator_checkpoint_timestamp_seconds",
+  "operator_recovery_point_seconds",
 ] as const;
 
 const secondsOf = (time: string) => Date.parse(time) / 1_000;
@@ -71,6 +73,7 @@ export function updateSwarmMetrics(
     const swarm = idOf(object);
     const { forkedAt, compared } = forkCheck(swarm);
     const read = readStatus(object["status"]);
+    const checkpoints = objects?.childrenOf(swarmCheckpoints, swarm) ?? [];
     if (read.kind === "ok" && read.status) {
       const inactive =
         isInactive(object) || read.status.conditions.some(({ reason }) => reason === "AwaitingAdmission");
@@ -82,10 +85,20 @@ export function updateSwarmMetrics(
       if (!inactive && compared !== undefined) metrics.set("operator_fork_check_compared", { swarm }, compared);
       if (!inactive) updateSiteMetrics(metrics, swarm, read.status);
       if (!inactive) updateZoneMetrics(metrics, swarm, reports(swarm), read.status.seats);
+      if (!inactive) {
+        // The status rounds it.
+        const { basis, seconds } = findRecoveryPoint({
+          status: read.status,
+          hasArchive: hasReplayableArchive(object["spec"]),
+          reports: reports(swarm),
+          checkpoints: checkpoints.map(({ status }) => readCheckpointStatus(status)),
+        });
+        metrics.set("operator_recovery_point_seconds", { swarm, basis }, seconds);
+      }
     }
     if (forkedAt !== undefined) metrics.set("operator_swarm_forked_height", { swarm }, forkedAt);
     for (const seat of corruptSeats?.(swarm) ?? []) metrics.set("operator_seat_corrupt", { swarm, seat }, 1);
-    const written = (objects?.childrenOf(swarmCheckpoints, swarm) ?? []).flatMap(verifiedAt);
+    const written = checkpoints.flatMap(verifiedAt);
     if (written.length > 0) metrics.set("operator_checkpoint_timestamp_seconds", { swarm }, Math.max(...written));
   }
 }

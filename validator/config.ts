@@ -36,7 +36,7 @@ const tls = z.strictObject({
   }),
   archivers: z.array(z.string().min(1)).default([]).meta({
     description:
-      "Subjects of client certificates that may read blocks, private payloads of no zone and the audit trail, and report what is archived or erased. The archiver of a zone has such a subject with `OU=zone-NAME` after its first part.",
+      "Subjects of client certificates that may read blocks, private payloads of no zone and the audit trail, and report what is archived or erased. The second subject is that of an archiver with `writes: second`. The archiver of a zone has such a subject with `OU=zone-NAME` after its first part.",
   }),
   readers: z.array(z.string().min(1)).default([]).meta({
     description:

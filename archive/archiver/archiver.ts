@@ -1,26 +1,19 @@
 /** The archiver: follows validators into an object store, and serves what is there (docs/operations/archive.md). */
 
-import { isDeepStrictEqual } from "node:util";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { createSourceOrder } from "../../client/source-order.ts";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
-import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
 import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
-import { demandedLock, strongestLock } from "../../protocol/ledger/state/institutions/locks.ts";
 import type { Log } from "../../validator/rpc/monitoring/logging.ts";
-import { archiveTrails } from "../checkpoint/trail-archive.ts";
-import { withLeastLock } from "../stores/least-lock.ts";
-import { mapConcurrently, type ObjectStore } from "../stores/object-store.ts";
-import { type ArchiverConfig, type ArchiverSettings, archiverSchema } from "./config.ts";
-import { type Connections, openConnections, renewConnections } from "./connections.ts";
-import { fetchCurrentControls } from "./current-controls.ts";
-import { chooseForReading, Destination, openArchiveStores, openStore, summarize, textOf } from "./destination.ts";
-import { leastTrailBytes } from "./retention.ts";
+import { mapConcurrently } from "../stores/object-store.ts";
+import { type ArchiverConfig, type ArchiverSettings, archiverSchema, isWritten } from "./config.ts";
+import { type Connections, renewConnections } from "./connections.ts";
+import { chooseForReading, Destination, openArchiveStores, summarize, textOf } from "./destination.ts";
 import { startArchiveServer } from "./server.ts";
 import type { ArchiveSource } from "./sources.ts";
-import { trimTrails } from "./trail-retention.ts";
+import { openTrailStore } from "./trail-store.ts";
 import { createZoneReaders } from "./zone-readers.ts";
 
 export interface Archiver {
@@ -38,37 +31,9 @@ const retryMs = 5_000;
 const maxRetryMs = 30_000;
 const reportTimeoutMs = 10_000;
 const lastReportMs = 2_000;
-const trailIntervalMs = 60_000;
 const trimIntervalMs = 3_600_000;
-const trailTimeoutMs = 600_000;
-
-/**
- * Returns a function that files the audit trails if that is due. Each pass stores partly filled files, so passes are
- * rare, except after a change of epoch: former members wait for one before they are removed.
- */
-function createTrailFiler(
-  store: ObjectStore,
-  chainId: string,
-  stopping: AbortSignal,
-  log: Log,
-  onProblem: (message: string) => void,
-) {
-  let last = { epoch: -1, at: 0 };
-  return async (config: ArchiverConfig, epoch: number): Promise<void> => {
-    const at = performance.now();
-    if (epoch === last.epoch && at < last.at + trailIntervalMs) return;
-    const signal = AbortSignal.any([stopping, AbortSignal.timeout(trailTimeoutMs)]);
-    const onUnread = ({ message }: Failure) => log("archive-failed", { error: message });
-    using connections = openConnections(config, config.tls && readTls(config.tls), stopping);
-    try {
-      await archiveTrails({ store, chainId, trailSources: connections.own(), onProblem: onUnread, signal });
-      last = { epoch, at };
-    } catch (error) {
-      if (error instanceof StoreError && error.reason === "TrailRefused") onProblem(error.message);
-      throw error;
-    }
-  };
-}
+/** Longest time between two looks at a destination that another archiver writes, ms. */
+const followMs = 10_000;
 
 /**
  * Starts serving and archiving. A function as `settings` is called for each round. Rejects if they are invalid. `now`
@@ -84,18 +49,36 @@ export async function startArchiver(
   let chain = followedChainOf(config);
   const stopping = new AbortController();
   const { signal } = stopping;
-  const trails = config.trails && withLeastLock(await openStore(config.trails, signal), trailLock);
+  if (config.writes !== "both" && !config.second) throw new Error(`writes: "${config.writes}" needs \`second\``);
   const stores = await openArchiveStores(config, signal, log);
-  const destinations = stores.map((each) => new Destination(each, { chain: () => chain, zone: config.zone, now, log }));
+  const destinations = stores.map(
+    (each, at) =>
+      new Destination(each, { chain: () => chain, zone: config.zone, isWritten: isWritten(config, at), now, log }),
+  );
+  const written = destinations.filter((each) => each.isWritten);
   for (const each of destinations) each.other = destinations.find((other) => other !== each);
   const serving = () => chooseForReading(destinations);
   const height = () => Math.max(...destinations.map((each) => each.height));
-  const securityLogs = trails ?? stores[0]!.blobs.store;
+  const trailContext = { config: () => config, chain: () => chain, serving, signal, log, now };
+  const opening = [config, config.second].flatMap((each, at) =>
+    each?.trails && isWritten(config, at)
+      ? [
+          openTrailStore(
+            { trails: each.trails, destination: each.destination },
+            destinations[at]!.onProblem,
+            trailContext,
+          ),
+        ]
+      : [],
+  );
+  const trailStores = await Promise.all(opening);
+  const securityLogs = trailStores[0]?.store ?? written[0]!.stores.blobs.store;
   const zoneReaders = createZoneReaders(config.zone, now);
   const server = await startArchiveServer(config, { chain, serving, securityLogs, onRead: zoneReaders.add }, log);
   const slowLast = createSourceOrder();
 
   const connectionsOf = new Map<Destination, Connections>();
+  const ownSources = () => connectionsOf.get(written[0]!)?.own() ?? [];
   let pems: TlsPems | undefined;
 
   /** Parsing a genesis document or a certificate costs as much as archiving hundreds of payments. */
@@ -131,53 +114,32 @@ export async function startArchiver(
     }
   }
 
-  function trailLock() {
-    const { institutions } = serving().snapshot?.directory ?? chain.genesis;
-    const isInArchive = isDeepStrictEqual(config.trails, config.destination);
-    return strongestLock([
-      demandedLock(institutions, "backupLock"),
-      isInArchive ? demandedLock(institutions, "lock") : null,
-    ]);
-  }
-  const trailFiler = trails && createTrailFiler(trails, chain.chainId, signal, log, destinations[0]!.onProblem);
-  let trailFault = "";
-  async function fileTrails(): Promise<void> {
-    try {
-      await trailFiler?.(config, serving().snapshot?.newest.header.epoch ?? 0);
-      trailFault = "";
-    } catch (error) {
-      // A refused trail is the fault of a validator.
-      trailFault = error instanceof StoreError && error.reason !== "TrailRefused" ? error.message : "";
-      throw error;
-    }
-  }
-  async function trimFiledTrails(): Promise<void> {
-    const { validators, trailBytes } = config;
-    if (!trails || trailBytes === undefined) return;
-    const destination = serving();
-    await destination.refresh();
-    if (!destination.snapshot) return;
-    using connections = openConnections(config, config.tls && readTls(config.tls), signal);
-    const current = await fetchCurrentControls(chain, connections.own(), destination.snapshot, now);
-    if (current.kind === "withheld") return;
-    const maxBytes = Math.max(trailBytes, leastTrailBytes(current.banks));
-    if (!Number.isFinite(maxBytes)) return;
-    for (const { identity } of validators)
-      if (!signal.aborted) await trimTrails(trails, `audit/${chain.chainId}/${identity}`, maxBytes);
+  /** Validators learn at once that the other destination has failed, fallen behind or recovered. */
+  async function followOther(destination: Destination): Promise<void> {
+    const before = summarize(destinations).problem;
+    await destination.follow().finally(async () => {
+      if (summarize(destinations).problem !== before) await report(ownSources());
+    });
   }
 
   // Separate loops, so that a backlog of blocks does not delay the trails, nor one destination the other.
+  const loop = (work: () => Promise<void>, pause: () => Promise<unknown>) => startLoop(work, pause, signal, log);
   const loops = [
     ...destinations.map((each) =>
-      startLoop(
-        () => archiveBlocks(each),
-        () => untilDue(each, config, signal),
-        signal,
-        log,
-      ),
+      each.isWritten
+        ? loop(
+            () => archiveBlocks(each),
+            () => untilDue(each, config, signal),
+          )
+        : loop(
+            () => followOther(each),
+            () => sleep(Math.min(followMs, 1_000 * config.intervalSeconds), signal),
+          ),
     ),
-    startLoop(fileTrails, () => sleep(1_000, signal), signal, log),
-    startLoop(trimFiledTrails, () => sleep(trimIntervalMs, signal), signal, log),
+    ...trailStores.flatMap(({ file, trim }) => [
+      loop(file, () => sleep(1_000, signal)),
+      loop(trim, () => sleep(trimIntervalMs, signal)),
+    ]),
   ];
   return {
     port: server.port,
@@ -185,22 +147,23 @@ export async function startArchiver(
       await mapConcurrently(loops, ({ runNow }) => runNow());
       return height();
     },
-    storeFaults: () => [...destinations.map(({ storeFault }) => storeFault), trailFault].filter(Boolean),
+    storeFaults: () =>
+      [...destinations.map(({ storeFault }) => storeFault), ...trailStores.map(({ fault }) => fault())].filter(Boolean),
     async stop() {
       // The server files its last security lines, and the abort ends every call to a bucket.
       await server.close();
-      if (zoneReaders.hasUnrecorded()) await report(connectionsOf.get(destinations[0]!)?.own() ?? [], lastReportMs);
+      if (zoneReaders.hasUnrecorded()) await report(ownSources(), lastReportMs);
       stopping.abort();
       await Promise.all(loops.map(({ ended }) => ended));
     },
   };
 }
 
-/** Waits for the interval, or until the other destination is ahead. */
+/** Waits for the interval, or until the other destination of this archiver is ahead. */
 async function untilDue(destination: Destination, { intervalSeconds }: ArchiverConfig, signal: AbortSignal) {
   const { other } = destination;
   const intervalMs = 1_000 * intervalSeconds;
-  if (!other) return sleep(intervalMs, signal);
+  if (!other?.isWritten) return sleep(intervalMs, signal);
   const end = performance.now() + intervalMs;
   do await sleep(pollMs, signal);
   while (!signal.aborted && performance.now() < end && other.height <= destination.height);

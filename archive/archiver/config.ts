@@ -67,10 +67,17 @@ export const archiverSchema = z.strictObject({
     .strictObject({
       destination: destinationSchema.describe("Like `destination`, and in the same residency zone."),
       keys: destinationSchema.describe("Like `keys`."),
+      trails: destinationSchema.optional().describe("Like `trails`, for a second copy."),
     })
     .optional()
     .describe(
       "A second complete archive. Either one lets validators delete blocks, and fills the other after an outage.",
+    ),
+  writes: z
+    .enum(["both", "first", "second"])
+    .default("both")
+    .describe(
+      "With `second`: the destinations that this archiver writes, and files trails for. Two archivers take one each, and only read the other.",
     ),
   trails: destinationSchema.optional().describe("Store for the validators' audit trails; absent: they are not filed."),
   trailBytes: z
@@ -86,6 +93,10 @@ export const archiverSchema = z.strictObject({
 export type ArchiverConfig = z.output<typeof archiverSchema>;
 export type ArchiverSettings = z.input<typeof archiverSchema>;
 
+/** Returns whether this archiver writes a destination. `index`: 0 for the first, 1 for the second. */
+export const isWritten = ({ writes }: Pick<ArchiverConfig, "writes">, index: number): boolean =>
+  writes === "both" || (writes === "second") === (index === 1);
+
 export const archiverProgram: Program<ArchiverConfig> = {
   name: "archiver",
   summary:
@@ -93,7 +104,7 @@ export const archiverProgram: Program<ArchiverConfig> = {
   commands: {
     "": "Archive and serve.",
     reindex:
-      "Discard the index and the banks' lists, and exit. The running archiver builds them again from the blocks.",
+      "Discard the index and the banks' lists of the destinations that it writes, and exit. The running archiver builds them again from the blocks.",
     adopt:
       "After the signing key was lost: sign the newest head, whoever wrote it, discard its index and lists, and exit.",
   },

@@ -85,6 +85,8 @@ interface Surroundings {
   readonly chain: () => FollowedChain;
   /** The archiver's residency zone. */
   readonly zone: string;
+  /** False if another archiver writes the destination. */
+  readonly isWritten: boolean;
   /** Returns ms since the Unix epoch. */
   readonly now: () => number;
   readonly log: Log;
@@ -92,6 +94,7 @@ interface Surroundings {
 
 export class Destination {
   readonly stores: Stores;
+  readonly isWritten: boolean;
   other: Destination | undefined;
   /** The newest snapshot that follows from the anchor. */
   snapshot: ArchiveSnapshot | undefined;
@@ -118,7 +121,8 @@ export class Destination {
   private fault = { message: "", until: 0 };
   private avoidedUntil = 0;
 
-  constructor(stores: Stores, { chain, zone, now, log }: Surroundings) {
+  constructor(stores: Stores, { chain, zone, isWritten, now, log }: Surroundings) {
+    this.isWritten = isWritten;
     this.stores = stores;
     this.chain = chain;
     this.zone = zone;
@@ -228,6 +232,8 @@ export class Destination {
       sources,
       otherSites,
       other,
+      // After a long absence the other's archive is the better source: it lacks what has been erased since.
+      prefersValidators: this.other?.isWritten === false && !this.isLagging,
       onProblem: this.onProblem,
     };
     const failures: unknown[] = [];
@@ -245,10 +251,22 @@ export class Destination {
     if (isBehind !== true) await this.deleteDue(context).catch(note);
     await this.readProgress().catch(note);
     await this.fillGaps(context, hadGaps && !isBehind).catch(note);
+    this.endRound(failures);
+    return isBehind === true;
+  }
+
+  /** Reads how far the archiver that writes this destination has got. Rejects if that fails. */
+  async follow(): Promise<void> {
+    const failures: unknown[] = [];
+    this.whyKept = "";
+    await this.readProgress().catch((error: unknown) => failures.push(error));
+    this.endRound(failures);
+  }
+
+  private endRound(failures: readonly unknown[]): void {
     this.roundFailure = failures.length > 0 ? textOf(failures[0]) : "";
     this.storeFault = failures.find((each) => each instanceof StoreError)?.message ?? "";
     if (failures.length > 0) throw failures[0];
-    return isBehind === true;
   }
 
   private dueUnder(banks: Banks, { head }: ArchiveSnapshot): Due {
@@ -342,11 +360,19 @@ function wrappingKeyIdOf(destinations: readonly Destination[]): string {
   return new Set(ids).size === 1 ? ids[0]! : "";
 }
 
-/** Returns what validators are told. They may delete a block as soon as one destination has it. */
-export function summarize(destinations: readonly Destination[]) {
+/**
+ * Returns what validators are told. They may delete a block as soon as one destination has it. An archiver vouches only
+ * for what it writes, but names the other's faults too, because one that has died says nothing.
+ */
+export function summarize(all: readonly Destination[]) {
+  const destinations = all.filter(({ isWritten }) => isWritten);
   const known = destinations.flatMap(({ progress }) => progress ?? []);
   const highest = (values: readonly number[]) => BigInt(Math.max(0, ...values));
+  const [furthest] = destinations.toSorted((a, b) => b.height - a.height);
   return {
+    isSecond: !all[0]!.isWritten,
+    hasSecond: all[1]?.isWritten === false,
+    firstHeight: BigInt(furthest?.snapshot?.head.from ?? 0),
     height: highest(known.map(({ height }) => height)),
     dropUpTo: highest(known.map(({ dropUpTo }) => dropUpTo)),
     // Sorted by day, so that a bank's latest one prevails.
@@ -358,6 +384,6 @@ export function summarize(destinations: readonly Destination[]) {
     missingPayloads: BigInt(chooseForReading(destinations).missingPayloads),
     signers: destinations.flatMap(({ stores }) => stores.heads.publicKey() ?? []),
     wrappingKeyId: wrappingKeyIdOf(destinations),
-    problem: destinations.map(problemOf).filter(Boolean).join("; "),
+    problem: all.map(problemOf).filter(Boolean).join("; "),
   };
 }

@@ -1,13 +1,17 @@
 /** Tries each of an archiver's buckets at its start. On a quiet chain, a round may not touch some of them for days. */
 import { sleep } from "../../lib/async/sleep.ts";
-import type { ArchiverConfig } from "./config.ts";
+import { type ArchiverConfig, isWritten } from "./config.ts";
 import { openStore, textOf } from "./destination.ts";
 
 const retryMs = 5_000;
 
 /** Returns a function that says which buckets have never answered, and why. Each is tried until it does. */
 export function contactBuckets(config: ArchiverConfig, signal: AbortSignal): () => readonly string[] {
-  const stores = [config.destination, config.keys, config.second?.destination, config.second?.keys, config.trails];
+  const stores = [config, config.second].flatMap((each, at) => [
+    each?.destination,
+    each?.keys,
+    isWritten(config, at) ? each?.trails : undefined,
+  ]);
   const problems = new Map<object, string>();
 
   async function contact(where: ArchiverConfig["destination"]): Promise<void> {

@@ -9,21 +9,24 @@ import { runService, type Service } from "../../lib/service/run.ts";
 import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
 import { createLog } from "../../validator/rpc/monitoring/logging.ts";
 import { startArchiver } from "./archiver.ts";
-import { type ArchiverConfig, archiverProgram } from "./config.ts";
+import { type ArchiverConfig, archiverProgram, isWritten } from "./config.ts";
 import { openArchiveStores } from "./destination.ts";
 import { contactBuckets } from "./first-contact.ts";
 import { adoptHead, resetIndex } from "./writer.ts";
 
+const openWritten = async (config: ArchiverConfig) =>
+  (await openArchiveStores(config)).filter((_, at) => isWritten(config, at));
+
 async function reindex(config: ArchiverConfig): Promise<void> {
   const { chainId } = followedChainOf(config);
-  for (const stores of await openArchiveStores(config)) {
+  for (const stores of await openWritten(config)) {
     const head = await stores.heads.load(chainId);
     if (head) await resetIndex(stores, chainId, head);
   }
 }
 
 async function adopt(config: ArchiverConfig): Promise<void> {
-  for (const stores of await openArchiveStores(config)) await adoptHead(stores, followedChainOf(config));
+  for (const stores of await openWritten(config)) await adoptHead(stores, followedChainOf(config));
 }
 
 async function run(

@@ -60,6 +60,8 @@ export interface WriterContext {
   /** Makes `blobs` and `heads` write with the lock that these banks demand. */
   readonly followLock: (banks: Banks) => void;
   readonly other?: OtherDestination | undefined;
+  /** True if `other` is asked only for what validators lack, so that a fault of its archiver is not copied. */
+  readonly prefersValidators?: boolean;
   readonly sources: Iterable<ArchiveSource>;
   readonly otherSites?: OtherSites | undefined;
   /** Called for a fault that does not stop the archiving. */
@@ -126,11 +128,17 @@ interface Origin {
 const hasBlockAfter = (other: ArchiveHead, { height }: ArchiveHead) =>
   other.from <= height + 1 && height < other.height;
 
-/** Prefers the other destination, which spares the validators. */
+/** Copying from the other destination spares the validators, and gets what they have pruned. */
 async function appendNext(context: WriterContext, head: ArchiveHead): Promise<Appended> {
   const { chain, other, onProblem } = context;
   const theirs = other?.snapshot;
   if (!theirs || !hasBlockAfter(theirs.head, head)) return appendFromValidators(context, head);
+  if (context.prefersValidators && head.catalog.length > 0)
+    try {
+      return await appendFromValidators(context, head);
+    } catch (error) {
+      if (!(error instanceof NoSourceError)) throw error;
+    }
   try {
     return await appendSegment(context, head, {
       nextRange: (state) => copyNextRange(theirs, chain, state),

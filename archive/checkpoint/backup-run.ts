@@ -45,7 +45,7 @@ export async function runBackup(options: RunOptions): Promise<RunOutcome> {
   const { manifest, key, digest, chunks, bytes } = result;
   const { chainId, height, epoch, stateRoot } = manifest;
   const described = { chainId, height, epoch, stateRoot, manifest: key, manifestDigest: digest, chunks, bytes };
-  const written = { ...described, completedAt: now() };
+  const written = { ...described, blockTime: manifest.time, completedAt: now() };
   const killed = (work: string) => ({ reason: "RunFailed", message: `The run was killed while it ${work}.` });
   if (config.verify) onStep({ written, failure: killed("restored the checkpoint") });
   const verified = config.verify ? await catchStoreError(runVerification(options, key, digest)) : {};

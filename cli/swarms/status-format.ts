@@ -73,8 +73,12 @@ function activityLines(swarm: SwarmReport): readonly string[] {
           `checkpoint ${lastCheckpoint.name} at height ${lastCheckpoint.height}${lastCheckpoint.verified ? ", verified" : ""}`,
         ]
       : []),
+    ...(swarm.recoveryPoint ? [recoveryLine(swarm.recoveryPoint)] : []),
   ];
 }
+
+const recoveryLine = ({ basis, seconds, message }: NonNullable<SwarmReport["recoveryPoint"]>) =>
+  `recovery point ${seconds === undefined ? yellow(basis) : `${seconds} s`}: ${message}`;
 
 function disruptionLine({ purpose, seats, acquiredAt }: NonNullable<SwarmReport["disruptionLock"]>): string {
   const what = {

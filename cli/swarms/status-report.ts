@@ -50,6 +50,7 @@ const statusPart = z.object({
   rollout: statusParts.rollout.nullable().catch(null),
   canary: statusParts.canary.nullable().catch(null),
   archive: statusParts.archive.catch(undefined),
+  recoveryPoint: statusParts.recoveryPoint.catch(undefined),
   unreachablePeers: statusParts.unreachablePeers.catch(undefined),
   announcedChanges: statusParts.announcedChanges.catch(undefined),
   lastCheckpoint: statusParts.checkpoint.nullable().catch(null),

@@ -71,6 +71,7 @@ export const statusParts = {
     requiredRegions: true,
     roles: true,
     archive: true,
+    recoveryPoint: true,
     unreachablePeers: true,
     announcedChanges: true,
   }),
@@ -160,6 +161,7 @@ const swarm = z.object({
   sites: z.array(statusParts.site).meta({ description: "Sites of the chain; empty for a single cluster." }),
   roles: statusParts.roles,
   archive: statusParts.archive,
+  recoveryPoint: statusParts.recoveryPoint,
   extensions: z
     .array(extension)
     .readonly()

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import type { SpanContext } from "@opentelemetry/api";
 import type { Logger } from "pino";
-import { connectValidator } from "../../client/connect.ts";
+import { connectInterchangeable } from "../../client/connect.ts";
 import { failOver, markResponsive, markUnresponsive } from "../../client/failover.ts";
 import { configuredTrust, isBelieved } from "../../client/trust.ts";
 import {
@@ -74,10 +74,11 @@ export function connectValidators(
   const tls = () => material;
   const maxBytes = MAX_RESPONSE_BYTES;
   const pool = openValidatorPool(config, { tls, maxBytes, maxHeapBytes: MAX_HEAP_BYTES });
-  function connectArchive({ url, zone }: GatewayConfig["archives"][number]) {
+  function connectArchive({ url, secondUrl, zone }: GatewayConfig["archives"][number]) {
     const wrapTransport = (transport: Transport) => forChain(transport, chain);
+    const urls = secondUrl === undefined ? [url] : [url, secondUrl];
     const options = { tls, maxBytes, maxHeapBytes: Number.POSITIVE_INFINITY, wrapTransport };
-    const { settlement, securityLog, isSilent, close } = connectValidator(url, options);
+    const { settlement, securityLog, isSilent, close } = connectInterchangeable(urls, options);
     const fileSecurityLog = (lines: string) => securityLog.fileSecurityLog({ lines }, { timeoutMs: FILING_MS });
     return {
       seat: `archive ${zone ?? ""}`,

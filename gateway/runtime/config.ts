@@ -53,7 +53,13 @@ const chainFields = {
     .min(1)
     .describe("Validators to submit to and to watch, in order of preference."),
   archives: z
-    .array(z.strictObject({ url, zone: zone.optional().describe("The archiver's residency zone.") }))
+    .array(
+      z.strictObject({
+        url,
+        secondUrl: url.optional().describe("The archiver of the second destination, which is asked if this one fails."),
+        zone: zone.optional().describe("The archiver's residency zone."),
+      }),
+    )
     .max(256)
     .default([])
     .describe("Archivers, for what validators no longer keep. One with a zone serves that zone's private payloads."),

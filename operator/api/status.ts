@@ -324,6 +324,20 @@ export const status = z.strictObject({
     })
     .optional()
     .meta({ description: "The archive, as validators see it. Unset: the spec has none." }),
+  recoveryPoint: z
+    .strictObject({
+      basis: z.enum(["Archive", "Checkpoint", "None", "Unknown"]).meta({
+        description:
+          "Archive: a restore replays the archive on a checkpoint. Checkpoint: the swarm has no archive in a bucket. None: it has no checkpoint to begin with.",
+      }),
+      seconds: z.int().min(0).optional().meta({
+        description:
+          "A restore would lose at most the blocks of so many seconds, rounded up. 0: nothing has happened since. Unset with None and Unknown.",
+      }),
+      message: anyText(1_024).meta({ description: "The same in a sentence." }),
+    })
+    .optional()
+    .meta({ description: "What a restore would lose if all validators' volumes were lost now. Unset in hibernation." }),
   gatewayGroups: gatewayGroupsStatus,
   link: linkStatus.optional().meta({ description: "A shard's link, as its relayer sees it." }),
   shards: shardsStatus.optional().meta({ description: "A hub's shards, each with its worse direction." }),

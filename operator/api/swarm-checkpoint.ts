@@ -36,6 +36,7 @@ export const checkpointStatus = z.strictObject({
   conditions: conditionsSchema(checkpointConditions),
   chainId: digest().default("").meta({ description: "ID of the checkpoint's chain, hexadecimal." }),
   height: count().optional().meta({ description: "Height of the checkpoint, blocks." }),
+  blockTime: z.iso.datetime().optional().meta({ description: "Time of the block at that height." }),
   epoch: count().optional().meta({ description: "Epoch of the checkpoint." }),
   stateRoot: digest().optional().meta({ description: "State root that a quorum certified, hexadecimal." }),
   attempts: count().default(0).meta({ description: "Attempts to write or verify the checkpoint so far." }),

@@ -253,6 +253,12 @@ export const metricTable = {
     unit: "seconds",
     help: "When the disruption lock was acquired, since the Unix epoch. No series while it is free.",
   },
+  operator_recovery_point_seconds: {
+    type: "gauge",
+    labels: { swarm: "open", basis: ["Archive", "Checkpoint", "None", "Unknown"] },
+    unit: "seconds",
+    help: "Time of which a restore would lose the final blocks now; 0 if it would lose no payment and no governance. +Inf with None (no checkpoint to begin with) and Unknown. No series while the swarm hibernates.",
+  },
   operator_checkpoint_timestamp_seconds: {
     type: "gauge",
     labels: { swarm: "open" },

@@ -47,9 +47,15 @@ test("the README's resource needs nothing but volumes, so it starts as printed",
 
 test("certificates are needed where neither the operator nor cert-manager issues them", () => {
   const titles = (spec: ValidatorSwarmSpec) => needsOf(spec, { issuesCertificates: false }).map(titleOf);
-  const certificates = ["archive-eu-zone-tls", "archive-tls", "checkpoint-tls", "gateway-tls", "validator-tls"].map(
-    (end) => `Secret bank-${end}`,
-  );
+  const certificates = [
+    "archive-eu-zone-2-tls",
+    "archive-eu-zone-tls",
+    "archive-main-2-tls",
+    "archive-tls",
+    "checkpoint-tls",
+    "gateway-tls",
+    "validator-tls",
+  ].map((end) => `Secret bank-${end}`);
   expect(titles(production).filter((title) => title.endsWith("-tls"))).toEqual(certificates);
   const issuerRef = { name: "pki", kind: "ClusterIssuer", group: "cert-manager.io" } as const;
   const issued = titles({ ...production, tls: { issuerRef } });

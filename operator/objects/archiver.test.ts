@@ -51,6 +51,10 @@ function objectOf(kind: string, host: string, archive = spec.archive!, stores = 
   )!.object;
 }
 
+const urlOf = (host: string) => `https://${host}.production-archive.bank.svc:7101`;
+const configOf = (host: string) =>
+  archiverSchema.parse(JSON.parse(textAt(objectOf("ConfigMap", host)["data"], "config.json")));
+
 test("a zone's archiver runs in the zone, and each archiver has only its own credentials", () => {
   const [main, zone] = ["main", "eu-zone"].map((host) => JSON.stringify(objectOf("Deployment", host)));
   const secretsIn = (text = "") => text.match(/(?<="secretName":")[^"]+/g);
@@ -59,9 +63,26 @@ test("a zone's archiver runs in the zone, and each archiver has only its own cre
   expect(secretsIn(zone)).toEqual(["production-archive-eu-zone-tls", ...stores("-eu")]);
   expect(zone?.match(/\w\w-\w+-1/g)).toEqual(["eu-west-1", "eu-north-1", "eu-central-1", "eu-south-1"]);
   expect(archiveEndpoints(swarm, spec, platform)).toEqual([
-    { url: "https://main.production-archive.bank.svc:7101" },
-    { url: "https://eu-zone.production-archive.bank.svc:7101", zone: "EU" },
+    { url: urlOf("main"), secondUrl: urlOf("main-2") },
+    { url: urlOf("eu-zone"), secondUrl: urlOf("eu-zone-2"), zone: "EU" },
   ]);
+});
+
+test("each destination has an archiver that files trails of its own, and avoids the other's region and node", () => {
+  expect(configOf("main").writes).toBe("first");
+  const trails = { s3: { bucket: "bank-settlement-archive-2" } };
+  expect(configOf("main-2")).toMatchObject({ writes: "second", second: { trails } });
+  expect(JSON.stringify(objectOf("Deployment", "main-2"))).not.toContain("checkpoints");
+  for (const [host, other] of [
+    ["main", "main-2"],
+    ["eu-zone-2", "eu-zone"],
+  ] as const) {
+    const pod = JSON.stringify(objectOf("Deployment", host));
+    for (const key of ["topology.kubernetes.io/region", "kubernetes.io/hostname"])
+      expect(pod).toMatch(new RegExp(`podAntiAffinity.*archiver":"${other}"}},"topologyKey":"${key}"`));
+  }
+  const regionsOf = (host: string) => JSON.stringify(objectOf("Deployment", host)).match(/\w\w-\w+-1/g);
+  expect(regionsOf("eu-zone-2")).toEqual(regionsOf("eu-zone"));
 });
 
 test.each([
@@ -72,9 +93,10 @@ test.each([
   const regions = spec.regions.map((each) => (each === audit ? { ...each, role: "Audit" as const } : each));
   const audited = { ...spec, regions };
   const input = { swarm, spec: audited, archive: spec.archive!, genesis: "{}", anchor: "", identities: [] };
-  const [main, zone] = archiverObjects(input, platform).filter(({ object }) => object.kind === "Deployment");
+  const [main, zone, second] = archiverObjects(input, platform).filter(({ object }) => object.kind === "Deployment");
   const placed = { spec: { nodeSelector: audit.nodeSelector } };
   expect(main?.object).toMatchObject({ spec: { template: placed } });
+  expect(second?.object).not.toMatchObject({ spec: { template: placed } });
   const inZone = isInZone ? placed : { spec: { nodeSelector: expect.not.objectContaining(audit.nodeSelector) } };
   expect(zone?.object).toMatchObject({ spec: { template: inZone } });
   const destination = checkpointDestination(spec)!;
@@ -83,8 +105,6 @@ test.each([
 });
 
 test("the archiver accepts the configurations", () => {
-  const configOf = (host: string) =>
-    archiverSchema.parse(JSON.parse(textAt(objectOf("ConfigMap", host)["data"], "config.json")));
   expect(configOf("main")).toMatchObject({
     zone: "",
     zones: ["EU"],
@@ -149,9 +169,15 @@ test("a zone never falls back to the main bucket", () => {
 });
 
 test("each certificate names its archiver's zone to validators, and its host to gateways", () => {
-  const named = archiverCertificates("production", "bank", spec).map(({ subject, names }) => ({
-    url: `https://${names.join()}:7101`,
-    zone: archiverZoneOf({ kind: "certificate", subject }, ["CN=production-archive,O=bank"]),
-  }));
-  expect(named).toEqual(archiveEndpoints(swarm, spec, platform).map((each) => ({ zone: "", ...each })));
+  const named = archiverCertificates("production", "bank", spec).map(({ secret, subject, names }) => [
+    secret,
+    `https://${names.join()}:7101`,
+    ...["", "-2"].map((n) => archiverZoneOf({ kind: "certificate", subject }, [`CN=production-archive${n},O=bank`])),
+  ]);
+  expect(named).toEqual([
+    ["production-archive-tls", urlOf("main"), "", undefined],
+    ["production-archive-eu-zone-tls", urlOf("eu-zone"), "EU", undefined],
+    ["production-archive-main-2-tls", urlOf("main-2"), undefined, ""],
+    ["production-archive-eu-zone-2-tls", urlOf("eu-zone-2"), undefined, "EU"],
+  ]);
 });

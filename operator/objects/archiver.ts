@@ -1,4 +1,4 @@
-/** Builds the archivers' objects: one Deployment for the swarm, and one inside each residency zone. */
+/** Builds the archivers' objects: a Deployment for each destination of the swarm, and of each residency zone. */
 
 import { createHash } from "node:crypto";
 import { defaultRequests } from "../api/capacity.ts";
@@ -33,7 +33,7 @@ import {
 } from "./names.ts";
 import { archiverNetworkPolicy } from "./network-policy.ts";
 import type { OutgoingUse } from "./outgoing.ts";
-import { affinityToAnyOf } from "./placement.ts";
+import { affinityToAnyOf, type Placement } from "./placement.ts";
 import type { Platform } from "./platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv, nodeSelectorOf } from "./pod.ts";
 import { remoteSeats, type SiteDirectory, trustBySite } from "./seat-endpoints.ts";
@@ -51,6 +51,8 @@ interface Instance {
   /** Replaces that of the template. */
   readonly serviceAccountName: string | undefined;
   readonly second: { readonly s3: Bucket; readonly keys: Bucket } | undefined;
+  /** The destinations that it writes. It only reads the other. */
+  readonly writes: "both" | "first" | "second";
 }
 
 /** What archivers and exporters need to follow the chain. */
@@ -98,7 +100,11 @@ function instancesOf(spec: ValidatorSwarmSpec): readonly Instance[] {
   const inZones = zonesToArchive(spec)
     .filter((name) => regionsOf(spec, name).length > 0)
     .flatMap((name) => zones.find((zone) => zone.name === name) ?? (destination.pvc ? { name, destination } : []));
-  return [{ name: "", destination, keyStore, second }, ...inZones].map((each) => resolveInstance(spec, each));
+  const firsts = [{ name: "", destination, keyStore, second }, ...inZones].map((each) => resolveInstance(spec, each));
+  const seconds = firsts.flatMap((each): Instance[] =>
+    each.writes === "first" ? [{ ...each, writes: "second" }] : [],
+  );
+  return [...firsts, ...seconds];
 }
 
 function resolveInstance(spec: ValidatorSwarmSpec, settings: ArchiveSpec["zones"][number]): Instance {
@@ -109,8 +115,16 @@ function resolveInstance(spec: ValidatorSwarmSpec, settings: ArchiveSpec["zones"
     destination: resolveDestination(spec, destination),
     keys: keyStore === undefined ? undefined : bucketNamed(spec, keyStore),
     second: second && { s3: bucketNamed(spec, second.objectStore), keys: bucketNamed(spec, second.keyStore) },
+    // A second pod could not read a volume, and so could not fill its own destination after an outage.
+    writes: second && !destination.pvc ? "first" : "both",
   };
 }
+
+const isSecond = ({ writes }: Instance) => writes === "second";
+
+/** Returns the archiver that writes this one's other destination; undefined if there is none. */
+const partnerOf = (instance: Instance): Instance | undefined =>
+  instance.writes === "both" ? undefined : { ...instance, writes: isSecond(instance) ? "first" : "second" };
 
 /** Returns the zones of this swarm's regions that lack a store. Validators keep all blocks until they have one. */
 export const zonesWithoutStore = (spec: ValidatorSwarmSpec): readonly string[] =>
@@ -118,7 +132,8 @@ export const zonesWithoutStore = (spec: ValidatorSwarmSpec): readonly string[] =
     (zone) => regionsOf(spec, zone).length > 0 && instancesOf(spec).every(({ name }) => name !== zone),
   );
 
-const hostnameOf = ({ name }: Instance) => (name === "" ? "main" : `${name.toLowerCase()}-zone`);
+const hostnameOf = (instance: Instance) =>
+  `${instance.name === "" ? "main" : `${instance.name.toLowerCase()}-zone`}${isSecond(instance) ? "-2" : ""}`;
 const nameOf = (swarm: StoredObject, instance: Instance) =>
   `${archiveName(swarm.metadata.name)}-${hostnameOf(instance)}`;
 
@@ -148,8 +163,8 @@ export const archiversReachingOut = (spec: ValidatorSwarmSpec): readonly string[
 /** Returns a certificate for each archiver, which is valid only for its own zone and host name. */
 export const archiverCertificates = (swarm: string, namespace: string, spec: ValidatorSwarmSpec) =>
   instancesOf(spec).map((instance) => ({
-    secret: archiveTlsSecret(swarm, instance.name),
-    subject: archiveSubject(swarm, namespace, instance.name),
+    secret: archiveTlsSecret(swarm, instance.name, isSecond(instance)),
+    subject: archiveSubject(swarm, namespace, instance.name, isSecond(instance)),
     names: [`${hostnameOf(instance)}.${archiveName(swarm)}.${namespace}.svc`],
   }));
 
@@ -158,10 +173,16 @@ export const certificateOfArchiver = (deployment: string) => `${deployment}-tls`
 
 /** Returns `archives` of a gateway's configuration. */
 export const archiveEndpoints = (swarm: StoredObject, spec: ValidatorSwarmSpec, platform: Platform) =>
-  instancesOf(spec).map((instance) => ({
-    url: addressOf(swarm, instance, platform).url,
-    ...(instance.name !== "" && { zone: instance.name }),
-  }));
+  instancesOf(spec)
+    .filter((instance) => !isSecond(instance))
+    .map((instance) => {
+      const partner = partnerOf(instance);
+      return {
+        url: addressOf(swarm, instance, platform).url,
+        ...(partner && { secondUrl: addressOf(swarm, partner, platform).url }),
+        ...(instance.name !== "" && { zone: instance.name }),
+      };
+    });
 
 /** Builds every object of the archivers, in the order of writing. */
 export function archiverObjects(
@@ -195,15 +216,16 @@ export function archiverObjects(
   ];
 }
 
-/** Auditors read the trails beside the checkpoints, so they go to that bucket if there is one. */
-const trailBucketOf = (spec: ValidatorSwarmSpec, { name }: Instance) =>
-  name === "" ? checkpointDestination(spec)?.s3 : undefined;
+/** Auditors read the trails beside the checkpoints, so the first copy goes to that bucket if there is one. */
+const trailBucketOf = (spec: ValidatorSwarmSpec, instance: Instance) =>
+  instance.name === "" && !isSecond(instance) ? checkpointDestination(spec)?.s3 : undefined;
 
 /** The settings that an archiver reads only at its start. */
 function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platform: Platform) {
   const { name, namespace = "" } = swarm.metadata;
   const destination = destinationConfig(instance.destination, "data");
   const trails = trailBucketOf(spec, instance);
+  const second = instance.second && destinationConfig(instance.second, "data", "second-store-keys");
   const { gateways, readers } = clientSubjects(name, namespace, spec);
   const roles = { operators: [operatorSubject], gateways, readers };
   return {
@@ -215,14 +237,17 @@ function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platf
     keys: destinationConfig({ s3: instance.keys }, "data", "key-store-keys"),
     ...(hasKeysOnVolume(instance) && { wrappingKeyFile }),
     ...(instance.second && {
+      writes: instance.writes,
       second: {
-        destination: destinationConfig(instance.second, "data", "second-store-keys"),
+        destination: second,
+        ...(instance.name === "" && { trails: second }),
         keys: destinationConfig({ s3: instance.second.keys }, "data", "second-key-store-keys"),
       },
     }),
-    ...(instance.name === "" && {
-      trails: trails ? destinationConfig({ s3: trails }, "data", "trail-store-keys") : destination,
-    }),
+    ...(instance.name === "" &&
+      !isSecond(instance) && {
+        trails: trails ? destinationConfig({ s3: trails }, "data", "trail-store-keys") : destination,
+      }),
   };
 }
 
@@ -262,21 +287,32 @@ function configOf(input: ArchiverInput, instance: Instance, platform: Platform) 
   };
 }
 
+/** Keeps two archivers apart. It is no requirement, or a cluster with one node left would run only one of them. */
+function awayFromPartner({ swarm }: ArchiverInput, instance: Instance): readonly Placement[] {
+  const partner = partnerOf(instance);
+  if (!partner) return [];
+  const matchLabels = { ...swarmLabels(swarm.metadata.name, "archiver"), [archiverLabel]: hostnameOf(partner) };
+  const terms = ["topology.kubernetes.io/region", "topology.kubernetes.io/zone", "kubernetes.io/hostname"].map(
+    (topologyKey) => ({ weight: 100, podAffinityTerm: { labelSelector: { matchLabels }, topologyKey } }),
+  );
+  return [{ affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: terms } } }];
+}
+
 /**
  * A zone's archiver may run in any of the zone's regions, and nowhere else. The template selects the main one's nodes.
- * Each runs in the audit region if it may.
+ * Each runs in the audit region if it may, except a second one, which must outlast that region.
  */
-function placedTemplate(
-  { spec, archive }: ArchiverInput,
-  instance: Instance,
-): Pick<Workload, "template" | "placements"> {
+function placedTemplate(input: ArchiverInput, instance: Instance): Pick<Workload, "template" | "placements"> {
+  const { spec, archive } = input;
   const { name: zone, serviceAccountName = archive.podTemplate.serviceAccountName } = instance;
-  if (zone === "") return { template: archive.podTemplate, placements: auditPlacements(spec) };
+  const inAudit = isSecond(instance) ? [] : auditPlacements(spec, zone || undefined);
+  const placements = [...inAudit, ...awayFromPartner(input, instance)];
+  if (zone === "") return { template: archive.podTemplate, placements };
   const regions = regionsOf(spec, zone);
   const affinity = affinityToAnyOf(regions.map(({ name }) => nodeSelectorOf(spec, name)));
   return {
     template: { ...archive.podTemplate, nodeSelector: {}, affinity, serviceAccountName },
-    placements: [...regions.map(({ tolerations }) => ({ tolerations })), ...auditPlacements(spec, zone)],
+    placements: [...regions.map(({ tolerations }) => ({ tolerations })), ...placements],
   };
 }
 
@@ -335,7 +371,7 @@ function archiverDeployment(input: ArchiverInput, instance: Instance, platform: 
       ...probesAfterStart("health"),
     },
     requests: defaultRequests(spec).archiver,
-    mounts: mountsOf(input, instance, startup.tls && archiveTlsSecret(name, instance.name)),
+    mounts: mountsOf(input, instance, startup.tls && archiveTlsSecret(name, instance.name, isSecond(instance))),
     outgoing: outgoingUseOf(spec, instance),
     pod: { hostname: hostnameOf(instance), subdomain: archiveName(name) },
   };

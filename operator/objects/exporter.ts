@@ -24,8 +24,13 @@ export function exporterObjects(input: FollowerInput, exported: Export, platform
   const { name, namespace = "" } = swarm.metadata;
   const sources = [
     ...identities.map((identity) => ({ name: identity, url: platform.rpcUrl({ identity, swarm: name, namespace }) })),
-    ...archiveEndpoints(swarm, spec, platform).flatMap(({ url, zone }) =>
-      zone ? [] : [{ name: "archive", url, archive: true }],
+    ...archiveEndpoints(swarm, spec, platform).flatMap(({ url, secondUrl, zone }) =>
+      zone
+        ? []
+        : [
+            { name: "archive", url, archive: true },
+            ...(secondUrl ? [{ name: "archive-2", url: secondUrl, archive: true }] : []),
+          ],
     ),
   ];
   const config = { ...startupConfig(input, exported, platform), anchor, sources };

@@ -260,11 +260,14 @@ export const webhooksName = (swarm: string, group = defaultGroup) => ofGroup(`${
 export const archiveName = (swarm: string) => `${swarm}-archive`;
 /** On archivers' pods: their host name. */
 export const archiverLabel = qualified("archiver");
-/** Secret with an archiver's certificate; same files as in `tlsSecretOf`. `zone`: "" for the main archiver. */
-export const archiveTlsSecret = (swarm: string, zone = "") =>
-  `${swarm}-archive${zone && `-${zone.toLowerCase()}-zone`}-tls`;
-export const archiveSubject = (swarm: string, namespace: string, zone = "") =>
-  `CN=${swarm}-archive${zone && `,OU=zone-${zone}`},O=${namespace}`;
+/**
+ * Secret with an archiver's certificate; same files as in `tlsSecretOf`. `zone`: "" for the main archiver. `isSecond`:
+ * for the one that writes the second destination.
+ */
+export const archiveTlsSecret = (swarm: string, zone = "", isSecond = false) =>
+  `${swarm}-archive${zone ? `-${zone.toLowerCase()}-zone` : isSecond ? "-main" : ""}${isSecond ? "-2" : ""}-tls`;
+export const archiveSubject = (swarm: string, namespace: string, zone = "", isSecond = false) =>
+  `CN=${swarm}-archive${isSecond ? "-2" : ""}${zone && `,OU=zone-${zone}`},O=${namespace}`;
 
 /** An export's Deployment and ConfigMap. */
 export const exporterName = (swarm: string, name: string) => `${swarm}-export-${name}`;

@@ -137,7 +137,8 @@ function rpcTls(swarm: string, namespace: string, spec: ValidatorSwarmSpec) {
     key,
     ca,
     operators: [operatorSubject],
-    archivers: [archiveSubject(swarm, namespace)],
+    // Both are always listed, so that a second destination restarts no validator.
+    archivers: [false, true].map((isSecond) => archiveSubject(swarm, namespace, "", isSecond)),
     ...clientSubjects(swarm, namespace, spec),
   };
 }

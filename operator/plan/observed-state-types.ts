@@ -222,6 +222,8 @@ export interface Report {
   readonly liveMembers: readonly string[];
   /** Time of the newest final block, as it says, ms since the Unix epoch. */
   readonly blockTime?: number;
+  /** No later block has a payment, a rejection or a governance transaction, as it says. */
+  readonly changedHeight?: number;
   /** How late a block was in a stall that lasts or has just ended, as it says, ms; absent without one. */
   readonly stallMs?: number;
   /** Why it cannot reach members; absent if it reaches all. */
@@ -237,6 +239,7 @@ export interface Report {
   /** What archivers have reported to it (`ArchiveState` in validator.proto); absent if there are none. */
   readonly archive?: {
     readonly height: number;
+    readonly firstHeight?: number;
     readonly time: number;
     readonly problem: string;
     readonly pending: boolean;

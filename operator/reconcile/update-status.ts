@@ -3,6 +3,7 @@
 import { isRoutine } from "../api/conditions.ts";
 import { failed, inProgress, patienceMs, progressIn } from "../api/progress.ts";
 import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
+import { readCheckpointStatus } from "../api/swarm-checkpoint.ts";
 import type { EnsureResult } from "../apply/ensure-result.ts";
 import { applyOwned } from "../apply/owned-objects.ts";
 import { explanationWithRefusals, statusWithRefusals } from "../apply/rejected-request-tracker.ts";
@@ -11,7 +12,7 @@ import { stageState } from "../apply/stage-state.ts";
 import type { Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
 import { withRestoreObstacle } from "../checkpoints/restore.ts";
-import { configMaps } from "../kube/kinds.ts";
+import { configMaps, swarmCheckpoints } from "../kube/kinds.ts";
 import { idOf, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { withLinks } from "../links/status.ts";
@@ -29,6 +30,7 @@ import { storeUnreachable } from "../plan/checkpoints/checkpoints.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { withHistoryWarning } from "../plan/history-status.ts";
 import { findMilestones } from "../plan/milestones.ts";
+import { describeRecoveryPoint, findRecoveryPoint, hasReplayableArchive } from "../plan/recovery-point.ts";
 import { releaseIdOf } from "../plan/revision-name.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
 import { publishedAnchor, supersedes } from "../sites/anchor.ts";
@@ -90,7 +92,7 @@ export async function updateStatus(
   });
   const archive = observed.swarm.spec.archive && { archive: summarizeArchive(snapshot.reports) };
   const saved = withCheckpoints(
-    { ...linked, ...archive, ...summarizeDialErrors(snapshot.reports) },
+    { ...linked, ...archive, ...recoveryPointOf(context, observed, linked), ...summarizeDialErrors(snapshot.reports) },
     observed.checkpoints,
   );
   const whole = withRestoreObstacle(
@@ -156,6 +158,16 @@ async function commit(
   const status = { ...next, ...(stateVersion !== undefined && { stateVersion }) };
   const written = await statusWriter.write(status, before);
   return written.kind === "failed" ? retryAfter(written) : ({ ...written, kind: "committed", status } as const);
+}
+
+function recoveryPointOf({ run }: ReconcileContext, observed: ObservedState, status: ValidatorSwarmStatus) {
+  const { swarm, snapshot, desired } = observed;
+  if (desired.hibernate || snapshot.swarm.deleting) return {};
+  const checkpoints = run.objects
+    .childrenOf(swarmCheckpoints, run.id)
+    .map((each) => readCheckpointStatus(each["status"]));
+  const input = { status, hasArchive: hasReplayableArchive(swarm.spec), reports: snapshot.reports, checkpoints };
+  return { recoveryPoint: describeRecoveryPoint(findRecoveryPoint(input)) };
 }
 
 /** Names the releases between which the rollout moves. The planner knows only revisions. */

@@ -12,6 +12,8 @@ const count = z.int().min(0);
 const written = z.object({
   chainId: digest,
   height: count,
+  /** Time of the block at that height, ms since the Unix epoch. A restore does not report it. */
+  blockTime: count.optional(),
   epoch: count,
   stateRoot: digest,
   /** Key of the manifest at the destination. */

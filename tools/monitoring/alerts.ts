@@ -442,6 +442,16 @@ or max by (swarm) (${of("storage_remembered_ids")} / ${of("capacity_remembered_i
     description: "The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.",
   },
   {
+    alert: "RecoveryPointTooOld",
+    severity: "warning",
+    // Without an archive the point is as old as the schedule allows, which SwarmCheckpointStale watches.
+    expr: `max by (swarm) (${of("operator_recovery_point_seconds", { basis: ["Archive", "None", "Unknown"] })}) > 300`,
+    forMinutes: 10,
+    summary: `A restore of ${swarm} would lose more than five minutes`,
+    description:
+      "It would lose the last {{ $value }} seconds. +Inf: there is nothing to restore, or that is unknown. See status.recoveryPoint.",
+  },
+  {
     alert: "SealOverdue",
     severity: "warning",
     expr: `max by (swarm) (${of("seal_age_seconds")}) > 300`,

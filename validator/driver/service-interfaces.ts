@@ -351,7 +351,10 @@ export interface PeerState {
 }
 
 export interface ArchiveStatus
-  extends Pick<ArchiveProgress, "height" | "highest" | "time" | "problem" | "signers" | "wrappingKeys"> {
+  extends Pick<
+    ArchiveProgress,
+    "height" | "firstHeight" | "highest" | "time" | "problem" | "signers" | "wrappingKeys"
+  > {
   /** True while blocks or this validator's audit trail of earlier epochs are not archived. */
   readonly pending: boolean;
 }
@@ -375,6 +378,8 @@ export interface ValidatorStatus {
   readonly awaitsHub?: boolean;
   /** No executed block above this height has a governance transaction. */
   readonly governanceHeight: number;
+  /** No later block has a payment, a rejection or a governance transaction. */
+  readonly changedHeight: number;
   readonly executedHeight: number;
   /** State root after `executedHeight`. */
   readonly stateRoot: Digest;

@@ -70,6 +70,7 @@ export async function serveChain(chain = createSignedChain()) {
         settledHeight: chain.ledger().executed.height,
         archive: reports.at(-1) && {
           ...reports.at(-1)!,
+          firstHeight: reports.at(-1)!.firstHeight ?? 0,
           highest: reports.at(-1)!.height,
           signers: reports.at(-1)!.signers ?? [],
           wrappingKeys: [],

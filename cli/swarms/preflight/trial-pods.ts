@@ -41,7 +41,8 @@ export function planTrials(planned: PlannedSwarm): readonly Trial[] {
     const configMap = objects.find(({ kind, metadata }) => kind === "ConfigMap" && metadata.name === user);
     const config = JSON.parse(textAt(configMap?.["data"], "config.json") || "{}");
     const stores = bucketsIn(config);
-    if (!template || stores.length === 0) return [];
+    // A second archiver has the first one's account, and no bucket that the first lacks.
+    if (!template || stores.length === 0 || config.writes === "second") return [];
     const configs = stores.map((s3) => configOf(s3, config.manifest));
     const pod = buildPod(planned, template, configs);
     const buckets = stores.map((s3, i) => ({

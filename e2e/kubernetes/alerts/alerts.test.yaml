@@ -532,6 +532,21 @@ tests:
         eval_time: 60m
         exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "b/q has no recent verified checkpoint, or its newest run left work undone", description: "The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.", runbook_url: "/d/swarm-runbooks?viewPanel=810794&section=swarmcheckpointstale" } }]
 
+  - name: a restore would lose too much, or nobody knows
+    interval: 1m
+    input_series:
+      - { series: 'operator_recovery_point_seconds{swarm="b/late",basis="Archive"}', values: 301x20 }
+      - { series: 'operator_recovery_point_seconds{swarm="b/dark",basis="Unknown"}', values: Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf }
+      - { series: 'operator_recovery_point_seconds{swarm="b/well",basis="Archive"}', values: 70x20 }
+      - { series: 'operator_recovery_point_seconds{swarm="b/pilot",basis="Checkpoint"}', values: 7200x20 }
+    alert_rule_test:
+      - { alertname: RecoveryPointTooOld, eval_time: 9m }
+      - alertname: RecoveryPointTooOld
+        eval_time: 10m
+        exp_alerts:
+          - { exp_labels: { swarm: b/late, severity: warning }, exp_annotations: { summary: A restore of b/late would lose more than five minutes, description: "It would lose the last 301 seconds. +Inf: there is nothing to restore, or that is unknown. See status.recoveryPoint.", runbook_url: "/d/swarm-runbooks?viewPanel=750629&section=recoverypointtooold" } }
+          - { exp_labels: { swarm: b/dark, severity: warning }, exp_annotations: { summary: A restore of b/dark would lose more than five minutes, description: "It would lose the last +Inf seconds. +Inf: there is nothing to restore, or that is unknown. See status.recoveryPoint.", runbook_url: "/d/swarm-runbooks?viewPanel=750629&section=recoverypointtooold" } }
+
   - name: the archive is away, and takes half of the trail's room
     interval: 30s
     input_series:

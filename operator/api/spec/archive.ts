@@ -21,7 +21,7 @@ const stores = () => ({
     .optional()
     .meta({
       description:
-        "Second destination, which keeps payments going while the first is away, and fills it afterwards. It gets the same personal data, so a zone's must be inside the zone. Default: none.",
+        "Second destination, which keeps payments going while the first is away, and fills it afterwards. It has an archiver of its own, unless the first is a pvc. It gets the same personal data, so a zone's must be inside the zone. Default: none.",
     }),
 });
 

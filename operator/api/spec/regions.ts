@@ -39,7 +39,7 @@ export const region = z.strictObject({
     .meta({ description: "Voting power of the region. Its seats share this power, so scaling does not change it." }),
   role: z.enum(["Primary", "Secondary", "Audit"]).optional().meta({
     description:
-      "Most leaders come from the Primary while it is healthy, and then from the Secondary. The archiver and checkpoint jobs run in the Audit region. Votes and quorums do not change.",
+      "Most leaders come from the Primary while it is healthy, and then from the Secondary. The first destination's archiver and checkpoint jobs run in the Audit region. Votes and quorums do not change.",
   }),
   zones: setOf(residencyZone(), 8).default([]).meta({
     description:

@@ -24,6 +24,7 @@ export interface ClaimedStatus
     | "archive"
     | "awaitsSeal"
     | "catchingUp"
+    | "changedHeight"
     | "dateProblem"
     | "dialErrors"
     | "reference"
@@ -92,6 +93,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     ...(archive && {
       archive: {
         height: toSafeInteger(archive.height),
+        firstHeight: toSafeInteger(archive.firstHeight),
         time: toSafeInteger(archive.time),
         problem: sanitizeText(archive.problem),
         pending: archive.pending,
@@ -103,6 +105,7 @@ export function readStatus(status: GetStatusResponse): ClaimedStatus {
     view: toSafeInteger(status.view),
     height: toSafeInteger(status.finalizedHeight),
     governanceHeight: toSafeInteger(status.governanceHeight),
+    changedHeight: toSafeInteger(status.changedHeight),
     blockTime: toSafeInteger(status.blockTime + BigInt(status.restedMs)),
     root: hex(status.stateRoot.subarray(0, 32)),
     liveMembers: [...new Set(status.liveMembers.slice(0, maxMembers).filter((id) => memberName.test(id)))].sort(),

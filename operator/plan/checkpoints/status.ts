@@ -70,8 +70,12 @@ export function statusAfter(
   let status = counted;
   let done: Finding = complete;
   if (written) {
-    const { completedAt, ...fields } = written;
-    status = { ...status, ...fields, completedAt: formatTime(completedAt) };
+    const { completedAt, blockTime, ...fields } = written;
+    const times = {
+      completedAt: formatTime(completedAt),
+      ...(blockTime !== undefined && { blockTime: formatTime(blockTime) }),
+    };
+    status = { ...status, ...fields, ...times };
     done = completeCondition(written, run.end.result);
   } else if (complete.status !== "True" && failure) done = falseCondition("Complete", failure.reason, failure.message);
   let proven: Finding = verified;

@@ -132,9 +132,18 @@ export const swarm: Dashboard = {
     ],
     [
       {
+        title: "Recovery point",
+        description:
+          "Time of which a restore would lose the payments if every volume were lost now. Infinite: there is no checkpoint to begin with, or the point is unknown.",
+        view: "number",
+        unit: "s",
+        queries: [{ expr: `max(${of("operator_recovery_point_seconds")})`, legend: "lost" }],
+        runbook: "RecoveryPointTooOld",
+      },
+      {
         title: "Age of the newest verified checkpoint",
         description:
-          "Payments since then would be lost if every volume were lost. Verified: the checkpoint was restored, and replayed to a certified state root.",
+          "A restore begins with it. Verified: the checkpoint was restored, and replayed to a certified state root.",
         view: "number",
         unit: "s",
         queries: [{ expr: `time() - max(${of("operator_checkpoint_timestamp_seconds")})`, legend: "age" }],

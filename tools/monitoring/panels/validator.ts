@@ -188,7 +188,7 @@ export const validator: Dashboard = {
       },
       {
         title: "Archive lag",
-        description: "Block time by which the slowest archiver is behind. Validators keep all later blocks.",
+        description: "Block time by which the slowest zone's archive is behind. Validators keep all later blocks.",
         view: "lines",
         unit: "s",
         queries: bySeat(`max by (seat) (${of("archive_lag_seconds")})`),
@@ -197,7 +197,7 @@ export const validator: Dashboard = {
       },
       {
         title: "Space for unarchived blocks",
-        description: "At 0 the validator deletes its oldest blocks, even if they are not archived.",
+        description: "At 0 the validator refuses new payments, to keep the blocks that are not archived.",
         view: "lines",
         unit: "bytes",
         queries: bySeat(`min by (seat) (${of("archive_headroom_bytes")})`),

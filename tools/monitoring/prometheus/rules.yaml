@@ -420,6 +420,15 @@ groups:
           summary: "{{ $labels.swarm }} has no recent verified checkpoint, or its newest run left work undone"
           description: The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.
           runbook_url: /d/swarm-runbooks?viewPanel=810794&section=swarmcheckpointstale
+      - alert: RecoveryPointTooOld
+        expr: max by (swarm) (operator_recovery_point_seconds{basis=~"Archive|None|Unknown"}) > 300
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: A restore of {{ $labels.swarm }} would lose more than five minutes
+          description: "It would lose the last {{ $value }} seconds. +Inf: there is nothing to restore, or that is unknown. See status.recoveryPoint."
+          runbook_url: /d/swarm-runbooks?viewPanel=750629&section=recoverypointtooold
       - alert: SealOverdue
         expr: max by (swarm) (seal_age_seconds) > 300
         for: 5m

@@ -30,6 +30,8 @@ export interface Settlement {
   /** Lowest height whose payments this validator can still answer for. */
   readonly historyFrom: Height;
   readonly archive: ValidatorStatus["archive"];
+  /** No later block has decided a payment. Blocks that this process has not executed count as if they had. */
+  readonly decidedHeight: Height;
   /** Payments settled since genesis. */
   readonly payments: number;
   /** Records the height that the core reports as settled. Execution may still be behind it. */
@@ -79,6 +81,7 @@ export function createSettlement(options: SettlementOptions): Settlement {
   /** Payments settled since genesis up to each executed block that is not settled yet. */
   const settledBy = new Map<Height, number>();
   let executed = ledger().executed.height;
+  let decided = executed;
   // All blocks of the chain that this one was restored from are settled.
   let core = settled?.height ?? toHeight(baseHeight(options.chain));
   let finalization = settled?.finalization;
@@ -199,6 +202,9 @@ export function createSettlement(options: SettlementOptions): Settlement {
     get archive() {
       return archiveStatusOf(options);
     },
+    get decidedHeight() {
+      return decided;
+    },
     get payments() {
       return payments;
     },
@@ -222,10 +228,12 @@ export function createSettlement(options: SettlementOptions): Settlement {
       settledBy.set(height, ledger().state.settledPayments);
       observe({ kind: "block-executed", height, ...countResults(result, all) });
       executed = height;
+      if (result.messages.length > 0 || result.resolutions.length > 0) decided = height;
       advance();
     },
     skipToCheckpoint(height) {
       executed = height;
+      decided = height;
       settledBy.set(height, ledger().state.settledPayments);
       advance();
     },
@@ -245,11 +253,20 @@ export function createSettlement(options: SettlementOptions): Settlement {
 }
 
 function archiveStatusOf({ store, ledger, chain }: SettlementOptions): ValidatorStatus["archive"] {
-  const { height, highest, time, problem, signers, wrappingKeys } = store.archive;
+  const { height, firstHeight, highest, time, problem, signers, wrappingKeys } = store.archive;
   if (!Number.isFinite(height)) return undefined;
   const { anchor } = ledger().epochConfig;
   const pending = height < anchor.height || (store.trail !== undefined && store.trail.status.readAt < anchor.time);
-  return { height, highest, time: Math.max(time, chain.genesis.time), problem, signers, wrappingKeys, pending };
+  return {
+    height,
+    firstHeight,
+    highest,
+    time: Math.max(time, chain.genesis.time),
+    problem,
+    signers,
+    wrappingKeys,
+    pending,
+  };
 }
 
 /** Remembers the blocks of the newest executed messages. */

@@ -159,6 +159,7 @@ export function createStatus(options: StatusOptions): Status {
         settledHeight: settlement.height,
         historyFrom: settlement.historyFrom,
         archive: settlement.archive,
+        changedHeight: Math.max(settlement.decidedHeight, options.ledger().governanceHeight),
         ...describeLedger(options.ledger(), options.state().finalized.time),
         executedHeight: height,
         stateRoot: root,

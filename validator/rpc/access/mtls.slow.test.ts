@@ -58,7 +58,7 @@ beforeAll(async () => {
     operators: ["CN=operator"],
     gateways: ["CN=swarm,O=bank"],
     backups: ["CN=backup"],
-    archivers: ["CN=archive,O=bank"],
+    archivers: ["CN=archive,O=bank", "CN=archive-2,O=bank"],
   });
 });
 afterAll(() => server.rpc.close());
@@ -125,6 +125,16 @@ test.each([
     ...["EU", ""].map((zone) => admin.reportArchive({ chainId, zone })),
   ];
   expect(await Promise.all(calls.map(codeOf))).toEqual(allowed.map((may) => (may ? "ok" : Code.PermissionDenied)));
+});
+
+test.each([
+  ["O=bank, OU=zone-EU, CN=archive", false],
+  ["O=bank, OU=zone-EU, CN=archive-2", true],
+])("neither of two archivers reports in the other's name: %s", async (subject, isSecond) => {
+  const { admin } = as(await issueCertificate(authority, subject));
+  const report = { chainId: Buffer.from(script.services.directory().chainId, "hex"), zone: "EU" };
+  await admin.reportArchive({ ...report, isSecond });
+  await expectDenied(admin.reportArchive({ ...report, isSecond: !isSecond }));
 });
 
 describe("connections", () => {

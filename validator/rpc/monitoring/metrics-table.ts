@@ -467,14 +467,14 @@ export const metricTable = {
     labels: {},
     unit: "blocks",
     owner: "storage",
-    help: "Height that every archiver has reported to this validator.",
+    help: "Height that an archiver of every zone has reported to this validator.",
   },
   archive_lag_seconds: {
     type: "gauge",
     labels: {},
     unit: "seconds",
     owner: "storage",
-    help: "Block time by which the slowest archiver is behind; 0 if there is none.",
+    help: "Block time by which the slowest zone's archive is behind; 0 if there is none. Of two archivers the faster counts.",
   },
   archive_headroom_bytes: {
     type: "gauge",

@@ -14,7 +14,7 @@ import { createWatchers } from "../limits/streams.ts";
 import type { Metrics } from "../monitoring/metrics.ts";
 import type { BackupOptions } from "./backup.ts";
 
-/** `readers`: client subjects of archivers. */
+/** `readers`: client subjects of archivers. The second of them is that of second archivers. */
 export function routeArchive(
   router: ConnectRouter,
   { host, calls, readers }: BackupOptions,
@@ -22,8 +22,8 @@ export function routeArchive(
 ): void {
   const streams = createWatchers(128);
   const auditReaders = createArchiveReaderAudit(host.note);
-  const mayArchive = (caller: Caller, zone: string) =>
-    caller.kind === "local" || archiverZoneOf(caller, readers) === zone;
+  const mayArchive = (caller: Caller, zone: string, subjects = readers) =>
+    caller.kind === "local" || archiverZoneOf(caller, subjects) === zone;
   router.rpc(
     AdminService.method.readPrivatePayloads,
     calls.stream(async function* ({ messages }, context) {
@@ -50,7 +50,10 @@ export function routeArchive(
     AdminService.method.reportArchive,
     calls.unary(async (request, context) => {
       const { chainId, zone, zones, time, height, dropUpTo, expiredBefore, erased, problem } = request;
-      if (!mayArchive(context.values.get(callerKey), zone)) throw forbidden("report this archive");
+      const { isSecond, hasSecond } = request;
+      // Neither of two archivers may speak for the other.
+      const subjects = readers.filter((_, at) => (at === 1) === isSecond);
+      if (!mayArchive(context.values.get(callerKey), zone, subjects)) throw forbidden("report this archive");
       const services = requireServices(host);
       if (toHex(chainId) !== services.directory().chainId) throw invalid("chain_id", "is not this chain's");
       if (height > Number.MAX_SAFE_INTEGER || dropUpTo > height) throw invalid("height", "is out of bounds");
@@ -58,6 +61,9 @@ export function routeArchive(
       const heights = { height: Number(height), dropUpTo: Number(dropUpTo) };
       await services.reportArchive({
         zone,
+        isSecond,
+        hasSecond,
+        firstHeight: Number(request.firstHeight),
         zones: zones.slice(0, 32),
         time: Number(time),
         ...heights,

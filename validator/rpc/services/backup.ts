@@ -66,7 +66,8 @@ export function routeBackup(
     }),
   );
 
-  const trailReaders = createWatchers(archivers.length > 0 ? 2 : 1);
+  // With five places one certificate gets two, which an archiver needs that files for both of its destinations.
+  const trailReaders = createWatchers(archivers.length > 0 ? 5 : 1);
   router.rpc(
     AdminService.method.readTrail,
     calls.stream(async function* ({ trail, from, signedUntil }, context) {

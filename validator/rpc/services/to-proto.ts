@@ -287,12 +287,18 @@ export function statusMessage(
     liveMembers: [...status.liveMembers],
     historyFrom: BigInt(status.historyFrom),
     ...(status.archive && {
-      archive: { ...status.archive, height: BigInt(status.archive.height), time: BigInt(status.archive.time) },
+      archive: {
+        ...status.archive,
+        height: BigInt(status.archive.height),
+        firstHeight: BigInt(status.archive.firstHeight),
+        time: BigInt(status.archive.time),
+      },
     }),
     duplicateWindow: BigInt(status.duplicateWindow),
     paymentsPerDay: status.paymentsPerDay,
     awaitsHub: status.awaitsHub === true,
     governanceHeight: BigInt(status.governanceHeight),
+    changedHeight: BigInt(status.changedHeight),
   };
 }
 

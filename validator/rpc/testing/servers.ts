@@ -91,6 +91,7 @@ export const status: ValidatorStatus = {
   duplicateWindow: 432_000_000,
   paymentsPerDay: 100_000,
   governanceHeight: 0,
+  changedHeight: 0,
   executedHeight: 5,
   stateRoot: zeroDigest,
   role: "validator",

@@ -10,11 +10,17 @@ import { readFile, replaceFile } from "../file-helpers.ts";
 const reportSchema = z.object({
   /** Residency zone of the archiver; "" for the main one. */
   zone: z.string(),
+  /** True for the second of a zone's two archivers. */
+  isSecond: z.boolean().optional(),
+  /** True for the first of two. */
+  hasSecond: z.boolean().optional(),
+  /** Lowest height that its store keeps. */
+  firstHeight: z.number().optional(),
   /** Every block up to this height is durable in its store. */
   height: z.number(),
   /** Later blocks are later than this time, ms since the Unix epoch. */
   time: z.number(),
-  /** Zones that have archivers of their own. Only the main archiver's list counts. */
+  /** Zones that have archivers of their own. Only the main archivers' lists count. */
   zones: z.array(z.string()),
   /** Blocks up to this height may hold erased or expired personal data. */
   dropUpTo: z.number(),
@@ -36,11 +42,15 @@ export type ArchiveReport = z.infer<typeof reportSchema>;
 const storedSchema = z.array(reportSchema.extend({ highest: z.number() }));
 
 export interface ArchiveProgress {
-  /** Height that every configured archiver has reached; infinite if none is configured. */
+  /** Height that an archiver of every zone has reached; infinite if none is configured. */
   readonly height: number;
+  /** Height that every archiver has reached. No later block is deleted early, so that one of two cannot hasten a loss. */
+  readonly heightOfAll: number;
+  /** Lowest height from which the archivers that count for `height` have every block. */
+  readonly firstHeight: number;
   /** Height that every archiver has once reported. It is above `height` while an archive has lost its newest heads. */
   readonly highest: number;
-  /** Block time that every archiver has reached, ms; 0 if one has not reported. */
+  /** Block time that goes with `height`, ms; 0 if no archiver of a zone has reported. */
   readonly time: number;
   readonly dropUpTo: number;
   readonly problem: string;
@@ -54,37 +64,70 @@ export interface ArchiveProgress {
   record(report: ArchiveReport): Promise<void>;
 }
 
-/** `isExpected`: keep all blocks even before the first report. A damaged file counts as none. */
-export async function openArchiveProgress(disk: Disk, path: string, isExpected: boolean): Promise<ArchiveProgress> {
+/** Time for which a second archiver must be silent before the first is believed that there is none any more, ms. */
+const secondSilentMs = 3_600_000;
+
+const isSameArchiver = (a: ArchiveReport, b: ArchiveReport) => a.zone === b.zone && !a.isSecond === !b.isSecond;
+
+/**
+ * `isExpected`: keep all blocks even before the first report. A damaged file counts as none. `now`: a monotonic clock,
+ * ms.
+ */
+export async function openArchiveProgress(
+  disk: Disk,
+  path: string,
+  isExpected: boolean,
+  now: () => number = () => performance.now(),
+): Promise<ArchiveProgress> {
   const stored = await readFile(disk, path);
   let reports = storedSchema.safeParse(tryParseJson(new TextDecoder().decode(stored))).data ?? [];
-  const reportOf = (name: string) => reports.find(({ zone }) => zone === name);
-  const zones = () => ["", ...(reportOf("")?.zones ?? [])];
-  const lowest = (field: "height" | "highest" | "time") =>
-    Math.min(...zones().map((zone) => reportOf(zone)?.[field] ?? 0));
+  /** The archiver that has got further comes first. */
+  const reportsOf = (name: string) => reports.filter(({ zone }) => zone === name).sort((a, b) => b.height - a.height);
+  const zones = () => [...new Set(["", ...reports.flatMap((each) => (each.zone === "" ? each.zones : []))])];
+  const leading = (field: "height" | "time" | "firstHeight") => zones().map((zone) => reportsOf(zone)[0]?.[field] ?? 0);
+  /** By zone: since when its first archiver has denied a second that has not reported since. */
+  const deniedSince = new Map<string, number>();
+  function isSecondGone({ zone, isSecond, hasSecond }: ArchiveReport): boolean {
+    if (isSecond || hasSecond || reportsOf(zone).every((each) => !each.isSecond)) {
+      deniedSince.delete(zone);
+      return false;
+    }
+    return now() - deniedSince.getOrInsertComputed(zone, now) >= secondSilentMs;
+  }
   const writes = createMutex();
   let written = "";
   return {
     get height() {
-      return isExpected || reports.length > 0 ? lowest("height") : Number.POSITIVE_INFINITY;
+      return isExpected || reports.length > 0 ? Math.min(...leading("height")) : Number.POSITIVE_INFINITY;
+    },
+    get heightOfAll() {
+      const isAwaited = reports.some((each) => (each.isSecond || each.hasSecond) && reportsOf(each.zone).length < 2);
+      return isAwaited ? 0 : Math.min(...leading("height"), ...reports.map(({ height }) => height));
+    },
+    get firstHeight() {
+      return Math.max(...leading("firstHeight"));
     },
     get highest() {
-      return lowest("highest");
+      const ofZone = (zone: string) => reportsOf(zone).flatMap(({ highest }) => (highest > 0 ? [highest] : []));
+      return Math.min(...zones().flatMap((zone) => (ofZone(zone).length > 0 ? ofZone(zone) : [0])));
     },
     get time() {
-      return lowest("time");
+      return Math.min(...leading("time"));
     },
     get dropUpTo() {
       return Math.max(0, ...reports.map(({ dropUpTo }) => dropUpTo));
     },
     get problem() {
-      return reports.find(({ problem }) => problem !== "")?.problem ?? "";
+      // The last words of an archiver that has died must not hide what the other one says.
+      const ordered = zones().flatMap(reportsOf);
+      return ordered.find(({ problem }) => problem !== "")?.problem ?? "";
     },
     get signers() {
       return reports.flatMap(({ signers = [] }) => signers);
     },
     get missingPayloads() {
-      return reports.reduce((sum, { missingPayloads = 0 }) => sum + missingPayloads, 0);
+      const ofZone = (zone: string) => Math.max(0, ...reportsOf(zone).map((each) => each.missingPayloads ?? 0));
+      return zones().reduce((sum, zone) => sum + ofZone(zone), 0);
     },
     get wrappingKeys() {
       return reports.flatMap(({ zone, wrappingKeyId: id }) => (id ? [{ zone, id }] : []));
@@ -97,13 +140,19 @@ export async function openArchiveProgress(disk: Disk, path: string, isExpected: 
     },
     async record(report) {
       // An archiver that cannot read its store reports only its problem, which must not undo an erasure.
-      const known = report.height === 0 ? reportOf(report.zone) : undefined;
-      const highest = Math.max(report.height, reportOf(report.zone)?.highest ?? 0);
+      const before = reports.find((each) => isSameArchiver(each, report));
+      const known = report.height === 0 ? before : undefined;
+      const highest = Math.max(report.height, before?.highest ?? 0);
+      const { problem, wrappingKeyId, hasSecond } = report;
+      const isAlone = isSecondGone(report);
       reports = [
-        ...reports.filter(({ zone }) => zone !== report.zone),
-        { ...(known ?? report), highest, problem: report.problem, wrappingKeyId: report.wrappingKeyId },
+        ...reports.filter((each) => (isAlone ? each.zone !== report.zone : each !== before)),
+        { ...(known ?? report), highest, problem, wrappingKeyId, hasSecond },
       ];
-      reports = reports.filter(({ zone }) => zones().includes(zone));
+      // A stable order, or two archivers that report in turn would each cause a write.
+      reports = zones().flatMap((zone) =>
+        reports.filter((each) => each.zone === zone).sort((a, b) => Number(!b.isSecond) - Number(!a.isSecond)),
+      );
       await writes(async () => {
         // On an idle chain most reports repeat the last one.
         const text = JSON.stringify(reports);

@@ -203,6 +203,29 @@ async function openArchived(disk: SimDisk, historyBytes: number, blocks = 0): Pr
 
 const report = { zone: "", zones: ["EU"], time: 0, height: 0, dropUpTo: 0, expiredBefore: {}, erased: [], problem: "" };
 
+const [first, second] = [
+  { ...report, zones: [], hasSecond: true },
+  { ...report, zones: [], isSecond: true },
+];
+
+test.each([first, second])("either of two archivers frees the blocks beyond the bound", async (alive) => {
+  const store = await openArchived(createSimDisk(createRandom(1)), 16_384, 60);
+  for (const each of [first, second]) await store.reportArchive({ ...each, height: 1 });
+  expect(await readBlock(store, 2)).toBe(2);
+  await store.reportArchive({ ...alive, height: 60 });
+  await store.reportArchive({ ...(alive === first ? second : first), problem: "no store" });
+  expect([store.history.has(2), store.history.unarchivedBytes]).toEqual([false, 0]);
+});
+
+test("one of two archivers cannot have blocks deleted early that the other lacks", async () => {
+  const store = await openArchived(createSimDisk(createRandom(1)), 1 << 30, 30);
+  await store.reportArchive({ ...second, height: 2 });
+  await store.reportArchive({ ...first, hasSecond: false, height: 1e9, dropUpTo: 1e9 });
+  expect(await readBlock(store, 3)).toBe(3);
+  await store.reportArchive({ ...second, height: 30 });
+  expect(store.history.bytes).toBe(0);
+});
+
 test("blocks that an archiver lacks stay beyond the bound, even on a full volume", async () => {
   const disk = createSimDisk(createRandom(1));
   const store = await openArchived(disk, 16_384, 60);

@@ -66,7 +66,7 @@ export interface HistoryOptions {
   /** Maximum size of all files. Absent: half of `capacityBytes`. */
   readonly bytes?: number | undefined;
   /** Blocks above its height are kept beyond `bytes`. */
-  readonly archive?: Pick<ArchiveProgress, "height" | "dropUpTo">;
+  readonly archive?: Pick<ArchiveProgress, "height" | "heightOfAll" | "dropUpTo">;
 }
 
 const maxRunBytes = 64 << 20;
@@ -121,7 +121,8 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   let last: { readonly run: Run; readonly head: Head } | undefined;
 
   const isArchived = (run: Run) => highestOf(run) <= (options.archive?.height ?? Number.POSITIVE_INFINITY);
-  const isErased = (run: Run) => lowestOf(run) <= (options.archive?.dropUpTo ?? 0);
+  const isErased = (run: Run) =>
+    lowestOf(run) <= (options.archive?.dropUpTo ?? 0) && highestOf(run) <= (options.archive?.heightOfAll ?? 0);
   const lowest = () => Math.min(...runs.map(lowestOf));
   const has = (height: number) => !damaged.has(height) && runs.some((run) => covers(run, height));
 

@@ -3118,6 +3118,27 @@ export declare type ReportArchiveRequest = Message<"validator.v1.ReportArchiveRe
    * @generated from field: repeated validator.v1.ArchiveReader readers = 13;
    */
   readers: ArchiveReader[];
+
+  /**
+   * True from the second of a zone's two archivers. A validator keeps the reports of both, and either frees its blocks.
+   *
+   * @generated from field: bool is_second = 14;
+   */
+  isSecond: boolean;
+
+  /**
+   * True from the first of two.
+   *
+   * @generated from field: bool has_second = 15;
+   */
+  hasSecond: boolean;
+
+  /**
+   * Lowest height that the archive keeps.
+   *
+   * @generated from field: uint64 first_height = 16;
+   */
+  firstHeight: bigint;
 };
 
 /**
@@ -4202,6 +4223,13 @@ export declare type GetStatusResponse = Message<"validator.v1.GetStatusResponse"
    * @generated from field: bool awaits_hub = 57;
    */
   awaitsHub: boolean;
+
+  /**
+   * No block above this height has a payment, a rejection or a governance transaction. After a start it may be too high.
+   *
+   * @generated from field: uint64 changed_height = 70;
+   */
+  changedHeight: bigint;
 };
 
 /**
@@ -4366,7 +4394,7 @@ export declare const GetArchiveStateResponseSchema: GenMessage<GetArchiveStateRe
  */
 export declare type ArchiveState = Message<"validator.v1.ArchiveState"> & {
   /**
-   * Height and block time (ms) that every archiver has reported.
+   * Height and block time (ms) that an archiver of every zone has reported.
    *
    * @generated from field: uint64 height = 1;
    */
@@ -4397,6 +4425,13 @@ export declare type ArchiveState = Message<"validator.v1.ArchiveState"> & {
    * @generated from field: repeated validator.v1.ArchiveKey wrapping_keys = 5;
    */
   wrappingKeys: ArchiveKey[];
+
+  /**
+   * Those archivers have every block from this height up to `height`.
+   *
+   * @generated from field: uint64 first_height = 6;
+   */
+  firstHeight: bigint;
 };
 
 /**

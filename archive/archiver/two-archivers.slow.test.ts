@@ -1,0 +1,100 @@
+import { globSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Code } from "@connectrpc/connect";
+import { expect, onTestFinished, test } from "vitest";
+import { connectInterchangeable } from "../../client/connect.ts";
+import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
+import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
+import { expectServed, runArchiver, serveChain, settingsFor } from "./testing/archive-fixture.ts";
+
+type Which = "first" | "second";
+
+/** Returns a chain with one payment, which both archivers have. */
+async function startPair() {
+  const served = await serveChain();
+  const folders = { first: join(temporaryFolder(), "store"), second: join(temporaryFolder(), "store") };
+  const store = { directory: folders.second };
+  const common = settingsFor(served.chain.genesis, [served.url], folders.first);
+  const start = (writes: Which) => runArchiver({ ...common, second: { destination: store, keys: store }, writes });
+  const old = served.pay("old");
+  const archivers = { first: await start("first"), second: await start("second") };
+  for (const each of [archivers.first, archivers.second, archivers.first]) await each.sync();
+  const lastOf = (which: Which) => served.reports.findLast(({ isSecond }) => isSecond === (which === "second"));
+  /** Serves one destination alone. */
+  async function readAlone(which: Which) {
+    const alone = await runArchiver(settingsFor(served.chain.genesis, [], folders[which]));
+    await alone.sync();
+    return alone;
+  }
+  return { ...served, folders, start, old, archivers, lastOf, readAlone };
+}
+
+const orders: [Which, Which][] = [
+  ["first", "second"],
+  ["second", "first"],
+];
+
+test.each(orders)("while the %s archiver is dead the %s frees and serves, and later fills it", async (dead, alive) => {
+  const { chain, pay, faults, payloads, folders, start, old, archivers, lastOf, readAlone } = await startPair();
+  const urls = [dead, alive].map((which) => `http://127.0.0.1:${archivers[which].port}`);
+  const { settlement: client, close } = connectInterchangeable(urls, {});
+  onTestFinished(() => close());
+  await expectServed({ client }, chain, old);
+  await archivers[dead].stop();
+  const objectsOfDead = () => globSync("**", { cwd: folders[dead] }).sort();
+  const before = objectsOfDead();
+
+  chain.skip(eraBlocks, 3);
+  const during = pay("during");
+  await archivers[alive].sync();
+  const lags = expect.stringContaining(`${folders[dead]} has reached block 1 of`);
+  expect(lastOf(alive)).toMatchObject({ height: Number(during.height), hasSecond: alive === "first", problem: lags });
+  expect(objectsOfDead()).toEqual(before);
+  for (const each of [old, during]) await expectServed({ client }, chain, each);
+
+  faults.keptFrom = Number(during.height) + 1;
+  payloads.clear();
+  const back = await start(dead);
+  // Its first round may begin before it has read the other destination.
+  await back.sync().catch(() => {});
+  await back.sync();
+  await archivers[alive].sync();
+  for (const which of [dead, alive])
+    expect(lastOf(which)).toMatchObject({ height: Number(during.height), problem: "" });
+  await expectServed(await readAlone(dead), chain, during);
+});
+
+test("an archiver whose store is lost serves from the other's, but vouches for none of that", async () => {
+  const { chain, pay, folders, archivers, lastOf } = await startPair();
+  renameSync(folders.first, `${folders.first}.away`);
+  writeFileSync(folders.first, "");
+  const during = pay("during");
+  for (const each of [archivers.second, archivers.first]) await expect(each.sync()).rejects.toThrow("ENOTDIR");
+  expect([lastOf("first")?.height, lastOf("second")?.height]).toEqual([1, 2]);
+  await expectServed(archivers.first, chain, during);
+});
+
+test("what one archiver has failed to store, the other still takes from the validators", async () => {
+  const { chain, pay, payloads, archivers, lastOf, readAlone } = await startPair();
+  const paid = pay("missed");
+  payloads.delete(toHex(paid.messages[0]!));
+  await archivers.first.sync();
+  expect(lastOf("first")?.missingPayloads).toBe(1);
+  await archivers.first.stop();
+  payloads.set(toHex(paid.messages[0]!), paid.content);
+  await archivers.second.sync();
+  await expectServed(await readAlone("second"), chain, paid);
+});
+
+test("a stream goes to the other archiver too, and with both dead a call is unavailable", async () => {
+  const { old, archivers } = await startPair();
+  const urls = Object.values(archivers).map(({ port }) => `http://127.0.0.1:${port}`);
+  const { settlement, close } = connectInterchangeable(urls, {});
+  onTestFinished(() => close());
+  await archivers.first.stop();
+  const blocks = await Array.fromAsync(settlement.watchSettlements({ fromHeight: 1n, institution: 0 }));
+  expect(blocks.map(({ height }) => height)).toEqual([old.height]);
+  await archivers.second.stop();
+  await expect(settlement.getPayment(old)).rejects.toMatchObject({ code: Code.Unavailable });
+});

@@ -1,0 +1,76 @@
+import { expect, test } from "vitest";
+import type { SwarmCheckpointStatus } from "../api/swarm-checkpoint.ts";
+import {
+  describeRecoveryPoint,
+  findRecoveryPoint,
+  hasReplayableArchive,
+  type RecoveryInput,
+} from "./recovery-point.ts";
+
+// In these tests block N has the time N seconds, and it is second 1,000.
+const condition = (type: "Complete" | "Verified", status: "True" | "False") =>
+  ({ type, status, reason: "", message: "", observedGeneration: 1, lastTransitionTime: "" }) as const;
+const checkpoint = (height: number, verified: "True" | "False" = "True"): SwarmCheckpointStatus => ({
+  observedGeneration: 1,
+  attempts: 1,
+  chainId: "ours",
+  height,
+  blockTime: new Date(1_000 * height).toISOString(),
+  conditions: [condition("Complete", "True"), condition("Verified", verified)],
+});
+const witness = (height: number, { changedHeight = 1_000, firstHeight = 1 } = {}) => ({
+  role: "validator" as const,
+  blockTime: 1e6,
+  changedHeight,
+  archive: { height, firstHeight, time: 1_000 * height, problem: "", pending: false },
+});
+const all = (...settings: Parameters<typeof witness>) => Array.from({ length: 4 }, () => witness(...settings));
+const status = { chainId: "ours", seats: all(0) };
+const never = Number.POSITIVE_INFINITY;
+
+test.each<[string, Partial<RecoveryInput>, string, number]>([
+  ["the archive continues a checkpoint", {}, "Archive", 40],
+  ["there is no archive", { hasArchive: false }, "Checkpoint", 900],
+  [
+    "the chain has been idle since the archive's last block",
+    { reports: all(200, { changedHeight: 200 }) },
+    "Archive",
+    0,
+  ],
+  [
+    "it has been idle since the checkpoint",
+    { hasArchive: false, reports: all(0, { changedHeight: 90 }) },
+    "Checkpoint",
+    0,
+  ],
+  ["one payment is not archived, long ago", { reports: all(200, { changedHeight: 201 }) }, "Archive", 800],
+  ["a checkpoint is newer than the archive", { checkpoints: [checkpoint(100), checkpoint(990)] }, "Archive", 10],
+  ["the archive begins right after the checkpoint", { reports: all(960, { firstHeight: 101 }) }, "Archive", 40],
+  ["it begins later", { reports: all(960, { firstHeight: 102 }) }, "None", never],
+  ["the checkpoint failed its test", { checkpoints: [checkpoint(100, "False")] }, "None", never],
+  ["it is another chain's", { checkpoints: [{ ...checkpoint(100), chainId: "earlier" }] }, "None", never],
+  ["no archiver has reported", { reports: all(0) }, "Unknown", never],
+  ["half of the validators are silent", { reports: all(960).slice(2) }, "Unknown", never],
+  ["one validator flatters", { reports: [witness(1_000), ...all(960).slice(1)] }, "Archive", 40],
+  ["one validator alarms", { reports: [witness(0), ...all(960).slice(1)] }, "Archive", 40],
+])("the recovery point when %s", (_, changes, basis, seconds) => {
+  const input = { status, hasArchive: true, reports: all(960), checkpoints: [checkpoint(100)], ...changes };
+  expect(findRecoveryPoint(input)).toEqual({ basis, seconds });
+});
+
+test("only an archive in a bucket counts", () => {
+  const [volume, bucket] = [{ pvc: {} }, { objectStore: "one" }];
+  const archives = [
+    undefined,
+    { destination: volume },
+    { destination: bucket },
+    { destination: volume, second: bucket },
+  ];
+  expect(archives.map((archive) => hasReplayableArchive({ archive }))).toEqual([false, false, true, true]);
+});
+
+test("the status rounds up, rests during an archiver's round, and gives no number for what is unknown", () => {
+  const shown = (seconds: number) => describeRecoveryPoint({ basis: "Archive", seconds }).seconds;
+  expect([0, 1, 70, 121, 1_801, 3_601].map(shown)).toEqual([0, 120, 120, 300, 3_600, 7_200]);
+  expect(describeRecoveryPoint({ basis: "Unknown", seconds: never })).not.toHaveProperty("seconds");
+});

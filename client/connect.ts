@@ -1,7 +1,7 @@
 /** The only file that creates clients of validators. An archiver serves a part of the same services. */
 import type { SecureClientSessionOptions } from "node:http2";
 import { type Client, createClient, type Transport } from "@connectrpc/connect";
-import { parseTrustStore } from "../lib/net/certificate-revocation.ts";
+import { trustServers } from "../lib/net/certificate-revocation.ts";
 import { createSession, type Session, type SessionOptions } from "../lib/net/http2-session.ts";
 import { pinToSite, type SiteTrust } from "../lib/net/site-tls.ts";
 import { readTls, type TlsFiles, type TlsPems } from "../lib/service/tls-files.ts";
@@ -66,7 +66,7 @@ function openServer(url: string, options: ConnectOptions) {
     const { ca, ...identity } = tls?.() ?? {};
     // The own revocation lists do not cover another site's authority.
     if (pinned) return { ...identity, ...pinned };
-    return ca === undefined ? identity : { ...identity, ...parseTrustStore(ca) };
+    return ca === undefined ? identity : { ...identity, ...trustServers(ca, identity.checkServerIdentity) };
   }
   const session = createSession(url, sessionOptions, options);
   const transportOf = (maxBytes: number) => createValidatorTransport(url, session, { maxBytes, maxHeapBytes });

@@ -130,6 +130,7 @@ export function createDevnetPlatform(addresses: Addresses, direct: boolean, secu
   return {
     image: sourcesImage,
     extensionsImage: sourcesImage,
+    bankEndpoints: ["*"],
     bindAddress: "127.0.0.1",
     tlsSecret: (swarm) => (secured ? tlsSecretOf(swarm, "validator") : undefined),
     trustsCallers: !secured,

@@ -36,6 +36,7 @@ import { pushesNettingFeed, withNettingFeed } from "./netting/feed.ts";
 import { Netting } from "./netting/netting.ts";
 import { MessageReader } from "./outcomes/message-reader.ts";
 import { SentMessages } from "./outcomes/sent-messages.ts";
+import { RevocationLists } from "./revocation/lists.ts";
 import type { GatewayConfig } from "./runtime/config.ts";
 import { isNettingWriter } from "./runtime/config.ts";
 import { loadVerifier, signingDeadline } from "./runtime/header-certificates.ts";
@@ -56,9 +57,9 @@ import { createTracing } from "./tracing/tracing.ts";
 
 /** The hub's context, and the life of all chains. */
 export interface Gateway extends GatewayContext {
-  /** Applies a changed configuration: each chain's validators and archives, the shards, and where other banks are served. */
+  /** Applies a changed configuration: each chain's validators and archives, the shards, and the banks' addresses. */
   readonly useValidators: (
-    config: ValidatorList & Partial<Pick<GatewayConfig, "archives" | "shards" | "elsewhere">>,
+    config: ValidatorList & Partial<Pick<GatewayConfig, "archives" | "shards" | "elsewhere" | "bankEndpoints">>,
   ) => void;
   /**
    * Resolves when the validators of the hub are on a different chain than before, after a restore. The gateway then stops
@@ -197,6 +198,7 @@ function assembleGateway(
     useValidators(changed: Parameters<Gateway["useValidators"]>[0]) {
       hub.use(changed);
       elsewhere = changed.elsewhere ?? elsewhere;
+      if (changed.bankEndpoints) hub.revocationLists.endpoints = changed.bankEndpoints;
       if (changed.shards) useShards(changed.shards);
     },
     outdated: outdated.promise,
@@ -218,7 +220,7 @@ interface Common extends Pick<Running, "config" | "servedBy" | "chains" | "metri
   readonly spans: Spans | undefined;
 }
 
-/** `hub`: present for a shard. What a gateway has only once runs with the hub: webhooks, screening and netting. */
+/** `hub`: present for a shard. What a gateway has only once runs with the hub: webhooks, screening, netting and lists. */
 function assembleChain(name: string, reach: Reach, common: Common, hub: Running | undefined): Running {
   const { config, servedBy, keys, chains, metrics, security, log, now, spans } = common;
   const { submitTimeoutMs: timeoutMs, validatorTls } = config;
@@ -271,7 +273,9 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
     if (!signal.aborted) await task(gateway);
   };
   const webhooks = hub?.webhooks ?? new Webhooks({ ...shared, nettingFeeds, chainNames: () => chains.names() });
-  const once = hub ? [] : [webhooks.run(), whenReady(() => writers.run()), watchDesks(parts)];
+  const revocationLists =
+    hub?.revocationLists ?? new RevocationLists({ ...shared, directory: () => chains.directory() });
+  const once = hub ? [] : [webhooks.run(), revocationLists.run(), whenReady(() => writers.run()), watchDesks(parts)];
   const tasks = [
     watch.running,
     whenReady(followChain),
@@ -292,6 +296,7 @@ function assembleChain(name: string, reach: Reach, common: Common, hub: Running 
     decider,
     readFeed,
     webhooks,
+    revocationLists,
     proveNetted: (bic, uetr, fromEpoch) => writers.of(bic).prove({ uetr, fromEpoch }),
     lagging: () => head.lagging(),
     writerNotReady: () => writers.whyNotReady(),

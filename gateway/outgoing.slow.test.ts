@@ -12,9 +12,11 @@ import { startCollector } from "../testkit/servers/otlp.ts";
 import { startPodInBank } from "../testkit/servers/pod-in-bank.ts";
 import { eventually } from "../testkit/wait.ts";
 import { postWebhook } from "./delivery/webhooks/post.ts";
+import { download } from "./revocation/download.ts";
 import type { ScreeningConfig } from "./runtime/config.ts";
 import { connectService } from "./screening/connection.ts";
 import { WEBHOOK_SECRET } from "./testing/harness.ts";
+import { serveList } from "./testing/openssl-authority.ts";
 
 const roles = { signer: { accounts: ["bank:gateway"] }, other: { accounts: ["bank:validator"] } };
 const unknownAuthority = (host: string) =>
@@ -39,6 +41,16 @@ test("a webhook", async () => {
   apply();
   expect(await post()).toMatchObject({ kind: "answered", body: Buffer.from("{}") });
   expect(network.proxy.tunnels).toContain("hooks.bank.example:443");
+});
+
+test("a revocation list", async () => {
+  const { network, apply } = await start();
+  const url = await network.publish("pki.bank.example", (await serveList(Buffer.from("list"))).port);
+  apply({ authorityFiles: [] });
+  expect(await download(url, AbortSignal.any([]))).toMatchObject({ reason: unknownAuthority("pki") });
+  apply();
+  expect(await download(url, AbortSignal.any([]))).toEqual(Buffer.from("list"));
+  expect(network.proxy.tunnels).toContain("pki.bank.example:443");
 });
 
 test("a screening service, for which only the authority in its own Secret vouches", async () => {

@@ -104,6 +104,7 @@ spec:
     # Port of a NettingAgent's `spec.port`.
     - ports: [{ port: 7103, protocol: TCP }]
       to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: netting-agent } } }]
+    # Without a proxy, add the servers of the banks' revocation lists. Otherwise those banks' callers get 503.
     # Port and namespace of `screening.url`.
     - ports: [{ port: 8443, protocol: TCP }]
       to: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: screening } } }]

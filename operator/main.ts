@@ -82,7 +82,10 @@ async function run(settings: OperatorSettings, { log, signal, crash }: Service):
     identity: identityOf(settings),
     lease,
     uniqueId: randomUUID,
-    platform: clusterPlatform(settings.image, settings.namespace, settings.extensionsImage),
+    platform: {
+      ...clusterPlatform(settings.image, settings.namespace, settings.extensionsImage),
+      bankEndpoints: settings.bankEndpoints,
+    },
     validators,
     keys: createClusterKeys(api, signal),
     certificates,

@@ -4,7 +4,13 @@
  */
 
 import { hash, X509Certificate } from "node:crypto";
-import { type Access, credentialsOf, issuersOf, type Principal } from "./ledger/state/institutions/access.ts";
+import {
+  type Access,
+  type Authority,
+  credentialsOf,
+  issuersOf,
+  type Principal,
+} from "./ledger/state/institutions/access.ts";
 
 /** A certificate as a client has shown it. Anyone can put any subject and serial number into one. */
 export interface ClientCertificate {
@@ -36,6 +42,8 @@ export interface Grant {
   /** The bank's index. */
   readonly institution: number;
   readonly principal: Principal;
+  /** The one that has issued it; absent if it is self-signed. */
+  readonly authority?: Authority;
   /** When both the certificate and its authority are valid, ms since the Unix epoch. */
   readonly from: number;
   readonly until: number;
@@ -45,8 +53,6 @@ export const isInForce = ({ from, until }: Grant, now: number): boolean => from 
 
 /** Returns a certificate's grants, whatever the time. Only the first call for a certificate does any work. */
 export type FindGrants = (certificate: ClientCertificate) => readonly Grant[];
-
-type Authority = NonNullable<Access["authorities"]>[number];
 
 /** `banks`: each one's index and access. */
 export function indexAccess(banks: Iterable<readonly [number, Access | undefined]>): FindGrants {
@@ -71,7 +77,7 @@ export function indexAccess(banks: Iterable<readonly [number, Access | undefined
           issuers.set(authority.certificate, hasIssued(issuer, certificate.x509));
         if (!issuers.get(authority.certificate)) return [];
         const [begins, ends] = [issuer.validFromDate.getTime(), issuer.validToDate.getTime()];
-        return { institution, principal, from: Math.max(from, begins), until: Math.min(until, ends) };
+        return { institution, principal, authority, from: Math.max(from, begins), until: Math.min(until, ends) };
       });
     });
   }

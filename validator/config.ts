@@ -24,7 +24,7 @@ const tls = z.strictObject({
   key: path.meta({ description: "PEM file with the certificate's private key." }),
   ca: path.meta({
     description:
-      "PEM file with the authorities that issue client certificates and, optionally, their revocation lists. Clients without a certificate are refused.",
+      "PEM file with the authorities that issue client certificates and, optionally, their revocation lists, which count whatever their dates. Clients without a certificate are refused.",
   }),
   operators: z.array(z.string().min(1)).default([]).meta({
     description:

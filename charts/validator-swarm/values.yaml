@@ -60,7 +60,7 @@ editorPolicy:
   endpoints: []
   # Buckets for checkpoints, archives and restores: `NAME` at AWS, otherwise `ENDPOINT/NAME`. The archive of a residency zone may use only those that begin with its name, such as `EU:NAME`.
   buckets: []
-  # Each bank's webhooks and screening service, such as `QSWADEFFXXX:https://hooks.bank.example`. Where banks share a host, give whole URLs: an entry with a path allows only itself.
+  # Each bank's webhooks, screening service and revocation lists, such as `QSWADEFFXXX:https://hooks.bank.example`. Where banks share a host, give whole URLs: an entry with a path allows only itself.
   bankEndpoints: []
   # Origins that `spec.monitoring` may name: Prometheus, and receivers of traces.
   monitoringEndpoints:

@@ -117,9 +117,11 @@ const formatValue = (value: unknown): string =>
     ? "none"
     : JSON.stringify(value).replace(/-----BEGIN CERTIFICATE-----[^"]*/g, "a certificate");
 
-function describeAuthority(authority: { readonly name: string; readonly certificate: string }): string {
+function describeAuthority(authority: z.infer<typeof policySchema>["authorities"][number]): string {
   const until = parseAuthority(authority)?.validToDate.toISOString().slice(0, 10);
-  return `${authority.name} (${until ? `valid until ${until}` : "not the certificate of an authority"})`;
+  const urls = authority.revocationLists?.join(" and ");
+  const list = urls ? `revocation list at ${urls}` : "no revocation list";
+  return `${authority.name} (${until ? `valid until ${until}, ${list}` : "not the certificate of an authority"})`;
 }
 
 function formatPolicy({

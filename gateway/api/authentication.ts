@@ -9,6 +9,7 @@ import type { TLSSocket } from "node:tls";
 import {
   type ClientCertificate,
   type FindGrants,
+  type Grant,
   indexAccess,
   isInForce,
   keyHashOf,
@@ -114,7 +115,10 @@ function authenticate(
   const caller: Caller = { kind: "institution", institution, index, principal, operation, certificate };
   const unconfirmed = certificate && isCutOff(gateway) && confirmAtHome(gateway, caller, certificate);
   if (unconfirmed) return unconfirmed;
+  // A bank whose list cannot be had must still be able to name another address.
   if (isAboutPolicy(operation)) return caller;
+  const unknown = certificate && gateway.revocationLists.whyUnknown(found, certificate, Date.now());
+  if (unknown) return lostAccess(unknown);
   const { readingRefusal } = institution.permit();
   if (readingRefusal !== undefined) return refuse(503, readingRefusal);
   const outside = outsideZoneError(gateway.config, institution.zone);
@@ -127,9 +131,17 @@ const refuseUnserved = (bic: string, group: string | undefined): Refusal =>
     ? refuse(503, `this gateway does not have the key of ${bic}; another gateway may have it`)
     : refuse(403, `${bic} is served by another group of gateways: send this request to the address of ${group}`);
 
-interface Identity {
-  readonly institution: number;
+interface Identity extends Pick<Grant, "institution" | "authority"> {
   readonly principal: Caller["principal"];
+}
+
+/** Leaves out each bank whose authority has the certificate on its list, even if it has that authority twice. */
+function unrevokedGrants({ revocationLists }: GatewayContext, directory: Directory, certificate: ClientCertificate) {
+  const grants = indexOf(directory).grantsOf(certificate);
+  const revoked = grants.filter((grant) => revocationLists.revokes(grant, certificate));
+  return revoked.length === 0
+    ? grants
+    : grants.filter((grant) => revoked.every(({ institution }) => institution !== grant.institution));
 }
 
 function byCertificate(
@@ -140,7 +152,7 @@ function byCertificate(
 ): Identity | Refusal {
   const now = Date.now();
   if (now > certificate.expires) return EXPIRED;
-  const grants = indexOf(directory).grantsOf(certificate);
+  const grants = unrevokedGrants(gateway, directory, certificate);
   if (grants.length === 0) {
     const unfit = whyUnfit(certificate);
     if (unfit) return refuse(401, unfit);
@@ -243,23 +255,20 @@ function indexOf(directory: Directory) {
  * Returns the BIC under which a connection counts in quotas, or in development its address. Undefined for all unknown
  * callers alike, since anyone can make up subjects.
  */
-export function bankOf({ config, chains }: GatewayContext, socket: Pick<Socket, "remoteAddress">): string | undefined {
+export function bankOf(gateway: GatewayContext, socket: Pick<Socket, "remoteAddress">): string | undefined {
+  const { config, chains } = gateway;
   const certificate = certificateOf(socket);
   if (certificate === undefined) return config.allowInsecureInstitutionHeader ? socket.remoteAddress : undefined;
   const directory = chains.directory();
   const now = Date.now();
-  const grant =
-    directory &&
-    indexOf(directory)
-      .grantsOf(certificate)
-      .find((each) => isInForce(each, now));
+  const grant = directory && unrevokedGrants(gateway, directory, certificate).find((each) => isInForce(each, now));
   return grant && directory.institutions.get(grant.institution)?.bic;
 }
 
 /** Returns whose certificate this is, even if it has expired; undefined unless a bank's access has it. */
-export function holderOf({ chains }: GatewayContext, certificate: ClientCertificate) {
-  const directory = chains.directory();
-  const grant = directory && indexOf(directory).grantsOf(certificate)[0];
+export function holderOf(gateway: GatewayContext, certificate: ClientCertificate) {
+  const directory = gateway.chains.directory();
+  const grant = directory && unrevokedGrants(gateway, directory, certificate)[0];
   return grant && { bank: directory.institutions.get(grant.institution)?.bic, principal: grant.principal.name };
 }
 

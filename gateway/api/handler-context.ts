@@ -11,6 +11,7 @@ import type { Webhooks } from "../delivery/webhooks/service.ts";
 import { BankHistory } from "../history/history.ts";
 import type { View } from "../history/views.ts";
 import type { MessageReader } from "../outcomes/message-reader.ts";
+import type { RevocationLists } from "../revocation/lists.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { ClientInstitution, NettingAccess } from "../submission/attempt.ts";
 import type { Decider } from "../submission/decisions.ts";
@@ -28,7 +29,7 @@ export interface ApiContext {
 
 /**
  * The gateway on one chain. The servers, and so `Exchange.gateway`, have the hub's; `chains` leads to the others. All
- * share `config`, `institutions`, `metrics`, `security` and `webhooks`.
+ * share `config`, `institutions`, `metrics`, `security`, `revocationLists` and `webhooks`.
  */
 export interface GatewayContext extends FeedSources {
   /** `hub`, also for a swarm without links, or a shard's name. */
@@ -47,6 +48,7 @@ export interface GatewayContext extends FeedSources {
   readonly refreshDirectory: () => void;
   readonly config: GatewayConfig;
   readonly security: SecurityLog;
+  readonly revocationLists: RevocationLists;
   readonly files: Pipeline;
   readonly decider: Decider;
   readonly readFeed: ReadFeed;

@@ -6,7 +6,12 @@ const selfGranted = z.boolean().optional().describe("Your own key has granted it
 const someControls = (description: string) => z.record(z.string(), z.unknown()).describe(description);
 
 const authority = z
-  .looseObject({ name: text("Its name in your policy"), certificate: text("PEM"), selfGranted })
+  .looseObject({
+    name: text("Its name in your policy"),
+    certificate: text("PEM"),
+    revocationLists: z.array(z.string()).optional().describe("URLs from which gateways fetch its revocation list"),
+    selfGranted,
+  })
   .meta({ id: "Authority" });
 
 const principal = z

@@ -22,6 +22,7 @@ const whyUnfit = ({ notReady, lagging }: GatewayContext) => notReady() ?? laggin
 
 function whyNotReady(hub: GatewayContext): string {
   const { chains, config } = hub;
+  if (hub.revocationLists.isStarting) return "revocation lists are being fetched";
   const all = chains.all();
   if (config.readyWithAllChains && isUnavailable(all)) return all.reason;
   const faults = chains.followed().map(whyUnfit);

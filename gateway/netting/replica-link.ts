@@ -10,9 +10,11 @@ import https from "node:https";
 import { json } from "node:stream/consumers";
 import type { PeerCertificate } from "node:tls";
 import type { Logger } from "pino";
+import { parseTrustStore, trustServers } from "../../lib/net/certificate-revocation.ts";
 import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { hybridOnly } from "../../lib/net/key-exchange.ts";
 import { listenHost } from "../../lib/net/listen-host.ts";
+import { presentedChain } from "../../lib/net/site-tls.ts";
 import { readTls, type TlsFiles, type TlsPems, tlsOptionsOf } from "../../lib/service/tls-files.ts";
 import { groupUnit } from "../../protocol/gateway-groups.ts";
 import { StorageError } from "../runtime/storage-error.ts";
@@ -60,14 +62,17 @@ export async function serveReplicas(
         response.writeHead(503).end(JSON.stringify(reason));
       },
     );
-  const secured = tls && https.createServer({ ...secure(readTls(tls)), requestCert: true }, handle);
-  const stopWatching =
-    tls &&
-    watchTlsFiles(
-      () => tls,
-      (material) => secured?.setSecureContext(secure(material)),
-      log,
-    );
+  const first = tls && readTls(tls);
+  const secured = first && https.createServer({ ...secure(first), requestCert: true }, handle);
+  let trusted = first && parseTrustStore(first.ca);
+  secured?.prependListener("secureConnection", (socket) => {
+    if (trusted?.isRevoked(presentedChain(socket))) socket.destroy();
+  });
+  function renew(material: TlsPems): void {
+    secured?.setSecureContext(secure(material));
+    trusted = parseTrustStore(material.ca);
+  }
+  const stopWatching = tls && watchTlsFiles(() => tls, renew, log);
   const server = secured ?? http.createServer(handle);
   server.keepAliveTimeout = 60_000;
   limitConnections(server, { maxOpen: 2_048, firstRequestMs: 10_000 });
@@ -88,7 +93,7 @@ export function connectWriter({ tls, tokenOf, log, signal }: LinkOptions, url: s
     const subject = parts.filter((part) => !part.startsWith(`OU=${groupUnit("")}`)).join("\n");
     const checkServerIdentity = (_: string, { raw }: PeerCertificate) =>
       new X509Certificate(raw).subject === subject ? undefined : new Error("its certificate is not a gateway's");
-    Object.assign((agent as https.Agent).options, secure(material), { checkServerIdentity });
+    Object.assign((agent as https.Agent).options, secure(material), trustServers(material.ca, checkServerIdentity));
   }
   if (tls) renew(readTls(tls));
   const stopWatching = tls && watchTlsFiles(() => tls, renew, log);

@@ -126,6 +126,18 @@ const schema = z.strictObject({
     .describe(
       "By BIC: the name of the gateways that serve a bank instead of these. Its callers get 403 with that name.",
     ),
+  bankEndpoints: z
+    .array(z.string())
+    .default([])
+    .describe(
+      "Where the gateway may fetch the revocation lists that banks name on the chain: `BIC:ORIGIN`, `BIC:URL`, or `*` for anywhere.",
+    ),
+  revocationListRefreshMs: z
+    .int()
+    .min(10)
+    .max(3_600_000)
+    .default(60_000)
+    .describe("How often each revocation list is fetched, ms."),
   schemeReleases: schemeReleases
     .optional()
     .describe("Releases of schemes' rules, which override the built-in ones. The same at all gateways of a bank."),
@@ -250,7 +262,7 @@ function validateAcrossFields(config: GatewayConfig): string[] {
 export const gatewayProgram: Program<GatewayConfig> = {
   name: "gateway",
   summary:
-    "Takes banks' ISO 20022 documents to the validators, and reports their outcomes. Changes to `validators`, `archives`, `shards` and `elsewhere` apply without a restart.",
+    "Takes banks' ISO 20022 documents to the validators, and reports their outcomes. Changes to `validators`, `archives`, `shards`, `elsewhere` and `bankEndpoints` apply without a restart.",
   schema,
   check: validateAcrossFields,
   environment: {

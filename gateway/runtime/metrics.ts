@@ -128,6 +128,16 @@ export const metricTable = {
     help: "When renewal of a certificate, for clients or for validators, or of a served bank's authority is overdue: its expiry stops payments",
     labels: { file: ["certificate", "bank-authority", "validators", "signed-headers"] },
   },
+  gateway_revocation_list_current: {
+    type: "gauge",
+    help: "1 if the last fetch gave the newest known revocation list of a bank's authority, and its successor is not due",
+    labels: { bic: "open", authority: "open" },
+  },
+  gateway_revocation_list_end_timestamp_seconds: {
+    type: "gauge",
+    help: "When that list stops counting, and the authority's certificates get 503; 0 without a list",
+    labels: { bic: "open", authority: "open" },
+  },
   gateway_settled_height: {
     type: "gauge",
     help: "Newest height whose outcomes are agreed on and applied; `shard` is empty for the hub",

@@ -17,14 +17,20 @@ export const accessFrom = ({ cert }: Authority) =>
 export type TlsGateway = Awaited<ReturnType<typeof startTlsGateway>>;
 
 /** Resolves once the gateway is ready. Its files are in `folder`, where `ca.pem` has issued its certificate. */
-export async function startTlsGateway(folder: string, { validators }: SteppedSwarm, root: Authority, renewMs?: number) {
+export async function startTlsGateway(
+  folder: string,
+  { validators }: SteppedSwarm,
+  root: Authority,
+  renewMs?: number,
+  more: object = {},
+) {
   const own = await issueCertificate(root, "CN=gateway");
   const at = (name: string) => join(folder, name);
   const files = { cert: own.cert, key: own.key, "ca.pem": root.cert };
   for (const [name, content] of Object.entries(files)) await writeFile(at(name), content);
   const listen = { port: 0, grpcPort: 0, tls: { cert: at("cert"), key: at("key") } };
   const institutions = await writeKeyFiles(folder);
-  const served = await serveGateway({ listen, validators, institutions }, undefined, renewMs);
+  const served = await serveGateway({ listen, validators, institutions, ...more }, undefined, renewMs);
   await until(() => served.gateway.notReady() === undefined);
   const url = `https://127.0.0.1:${served.port}`;
   const [document] = await once(get(`${url}/openapi.json`, { ca: root.cert, agent: false, ...own }), "response");

@@ -1,15 +1,15 @@
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 import { type Authority, createCrl, issueCertificate, makeAuthority } from "../testing/certificates.ts";
-import { createRevocationCheck, parseTrustStore } from "./certificate-revocation.ts";
+import { parseTrustStore } from "./certificate-revocation.ts";
 
 test("an authority's list revokes its own certificates, and none of another's with the same number", async () => {
   const [own, other] = await Promise.all([makeAuthority("CN=one, O=Bank"), makeAuthority("CN=other, O=Bank")]);
   const issued = await issueCertificate(own, "CN=gateway");
   const revokes = async (authority: Authority) =>
-    createRevocationCheck(parseTrustStore(authority.cert + (await createCrl(authority, issued))))(
+    parseTrustStore(authority.cert + (await createCrl(authority, issued))).isRevoked([
       new X509Certificate(issued.cert),
-    );
+    ]);
   expect([await revokes(own), await revokes(other)]).toEqual([true, false]);
 });
 

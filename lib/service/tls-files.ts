@@ -15,8 +15,8 @@ export interface TlsFiles {
 /** Contents of those files. */
 export type TlsPems = Readonly<Record<keyof TlsFiles, string>>;
 
-/** Options for `node:tls`, which would ignore revocation lists in `ca`. */
-export const tlsOptionsOf = ({ cert, key, ca }: TlsPems) => ({ cert, key, ...parseTrustStore(ca) });
+/** Options for `node:tls`. They leave revocations to the caller: see `parseTrustStore`. */
+export const tlsOptionsOf = ({ cert, key, ca }: TlsPems) => ({ cert, key, ca: parseTrustStore(ca).ca });
 
 /**
  * Returns `known` itself if the files still hold it. Throws a `UsageError` if a file is unreadable or half-written, or

@@ -67,15 +67,15 @@ export async function issueCertificate(
   return { cert: certificate.toString("pem"), key: await pem(keys) };
 }
 
-/** Returns the authority's list of revoked certificates, PEM. */
+/** Returns the authority's list of revoked certificates, PEM. It is a year out of date, which a site's own list may be. */
 export async function createCrl(authority: Authority, ...certificates: readonly Issued[]): Promise<string> {
   const entries = certificates.map(({ cert }) => ({ serialNumber: new x509.X509Certificate(cert).serialNumber }));
   const [now, day] = [Date.now(), 86_400_000];
   const list = await x509.X509CrlGenerator.create(
     {
       issuer: authority.certificate.subject,
-      thisUpdate: new Date(now - day),
-      nextUpdate: new Date(now + day),
+      thisUpdate: new Date(now - 366 * day),
+      nextUpdate: new Date(now - 365 * day),
       signingAlgorithm: algorithm,
       signingKey: authority.keys.privateKey,
       entries,

@@ -39,6 +39,14 @@ test("namespaces are repeated or listed, and each is there once", () => {
   expect(scope).toEqual({ kind: "namespaces", namespaces: ["a", "b", "c"] });
 });
 
+test("the banks' endpoints are separated by spaces, because a URL may have a comma", () => {
+  expect(settings([]).bankEndpoints).toEqual([]);
+  expect(settings(["--bank-endpoints", "A:http://a/b,c B:http://b"]).bankEndpoints).toEqual([
+    "A:http://a/b,c",
+    "B:http://b",
+  ]);
+});
+
 test("probes and metrics may have addresses of their own, IPv6 too", () => {
   const { addresses } = settings(["--health-address", "[::1]:1", "--metrics-address", ":2"]);
   expect(addresses).toEqual([

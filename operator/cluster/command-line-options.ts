@@ -19,6 +19,7 @@ export interface OperatorSettings {
   readonly lease: { readonly namespace: string; readonly name: string };
   readonly image: string;
   readonly extensionsImage: string;
+  readonly bankEndpoints: readonly string[];
   /** Addresses that serve probes and metrics; equal ones are listed once. */
   readonly addresses: readonly Address[];
   readonly logLevel: string;
@@ -34,6 +35,7 @@ interface Flags {
   readonly leaseName: string;
   readonly image: string;
   readonly extensionsImage: string;
+  readonly bankEndpoints?: string;
   readonly healthAddress: Address;
   readonly metricsAddress?: Address;
   readonly logLevel: string;
@@ -62,6 +64,11 @@ export function operatorCommand(): Command {
       "image of new exports and agents whose spec names none",
       "SWARM_EXTENSIONS_IMAGE",
     ).default(defaultExtensionsImage),
+    option(
+      "--bank-endpoints <entries>",
+      "where gateways may fetch revocation lists: the entries of editorPolicy.bankEndpoints, with spaces between them; default: nowhere",
+      "SWARM_BANK_ENDPOINTS",
+    ),
     option("--health-address <host:port>", "address of /healthz, /readyz and /metrics", "SWARM_HEALTH_ADDRESS")
       .argParser(parseAddress)
       .default({ host: "::", port: 8081 }, "[::]:8081"),
@@ -111,6 +118,7 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): O
     lease: { namespace: flags.leaseNamespace ?? namespace, name: flags.leaseName },
     image: flags.image,
     extensionsImage: flags.extensionsImage,
+    bankEndpoints: flags.bankEndpoints?.match(/\S+/g) ?? [],
     addresses: same ? [healthAddress] : [healthAddress, metricsAddress],
     logLevel: flags.logLevel,
     config,

@@ -12,9 +12,10 @@ import { readGateways } from "./gateway-status.ts";
 import { networkPolicyObject } from "./network-policy.ts";
 
 const swarm = storedSwarm("q", "bank");
-const platform = clusterPlatform("validator:0", "operators");
 const banks: string[] = readQuickstartDocument().spec.genesis.institutions.map(({ bic }: { bic: string }) => bic);
 const [ann, bob, cat, dan] = banks as [string, string, string, string];
+const bankEndpoints = [ann, cat].map((bic) => `${bic}:http://pki.example`);
+const platform = { ...clusterPlatform("validator:0", "operators"), bankEndpoints };
 
 function parse(gateway: object) {
   const document = readQuickstartDocument();
@@ -211,4 +212,8 @@ describe("during a rollout", () => {
     const built = build(specWith({ replicas: 0, groups, institutions }), "next");
     expect(bicsOf(configOf("q-gateway", "green.json", built))).toEqual([ann, bob]);
   });
+});
+
+test("a group may fetch revocation lists only where the installation allows that for its own banks", () => {
+  expect(configOf("q-gateway-west").bankEndpoints).toEqual([bankEndpoints[0]]);
 });

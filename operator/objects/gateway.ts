@@ -201,6 +201,9 @@ function configOf(input: GatewayInput, role: Role, platform: Platform) {
   const institutions = servedInstitutions(spec).filter(({ bic }) => !leftOut.includes(bic));
   const sends = sendsWebhooks(spec, component);
   const withoutUrl = unpushedOfGroup({ ...input, spec });
+  // The installation's list also names the banks of other tenants.
+  const isOfServed = (entry: string) => entry === "*" || institutions.some(({ bic }) => entry.startsWith(`${bic}:`));
+  const bankEndpoints = platform.bankEndpoints?.filter(isOfServed) ?? [];
   return {
     listen: {
       host: platform.bindAddress,
@@ -233,6 +236,7 @@ function configOf(input: GatewayInput, role: Role, platform: Platform) {
         }),
     })),
     ...(takesPayments(component) && hasGroups(spec) && { elsewhere: servicesOfOthers(input, group) }),
+    ...(bankEndpoints.length > 0 && { bankEndpoints }),
     ...(spec.gateway.schemeReleases && { schemeReleases: spec.gateway.schemeReleases }),
     // The file may appear later. Its key signs only for institutions that have named it on the chain.
     delegateKeyFile: `${relativePath("keys")}/${delegateKeyOf(group)}.hex`,

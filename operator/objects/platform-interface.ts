@@ -21,6 +21,8 @@ export interface Platform {
   readonly image: string;
   /** Image of a new extension whose spec names none. */
   readonly extensionsImage: string;
+  /** The installation's `editorPolicy.bankEndpoints`: where gateways may fetch revocation lists. Default: nowhere. */
+  readonly bankEndpoints?: readonly string[];
   /** Address on which processes listen: all addresses in a cluster, loopback on the devnet. */
   readonly bindAddress: string;
   /** Ports of an identity. `p2p` is the spec's peer port, which the devnet replaces with its own. */

@@ -140,7 +140,7 @@ export const chartValues = z.strictObject({
         .default([])
         .meta({
           description:
-            "Each bank's webhooks and screening service, such as `QSWADEFFXXX:https://hooks.bank.example`. Where banks share a host, give whole URLs: an entry with a path allows only itself.",
+            "Each bank's webhooks, screening service and revocation lists, such as `QSWADEFFXXX:https://hooks.bank.example`. Where banks share a host, give whole URLs: an entry with a path allows only itself.",
         }),
       monitoringEndpoints: origins
         .default(["http://prometheus.monitoring.svc:9090", "http://otel-collector.monitoring.svc:4318"])

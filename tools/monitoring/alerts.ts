@@ -187,6 +187,24 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     description: "Their certificate, for clients or for validators, or a revocation list is about to expire.",
   },
   {
+    alert: "RevocationListStale",
+    severity: "warning",
+    expr: `min by (swarm, bic, authority) (${of("gateway_revocation_list_current")}) == 0`,
+    forMinutes: 60,
+    summary: `Gateways of ${swarm} get no current revocation list of {{ $labels.authority }} at {{ $labels.bic }}`,
+    description: "They miss new revocations, and one that starts now may refuse that authority's certificates.",
+  },
+  {
+    alert: "RevocationListMissing",
+    severity: "critical",
+    // A list that is renewed in time always has a week left.
+    expr: `min by (swarm, bic, authority) (${of("gateway_revocation_list_end_timestamp_seconds")}) < time() + 2 * 86400`,
+    forMinutes: 2,
+    summary: `Certificates of {{ $labels.authority }} at {{ $labels.bic }} get 503 in ${swarm}, now or within two days`,
+    description:
+      "A gateway has no revocation list of that authority, or its last one is about to end. Other banks are served.",
+  },
+  {
     alert: "CallersRefused",
     severity: "warning",
     // Scanners fail their handshakes all day, and quotas are no matter of security.

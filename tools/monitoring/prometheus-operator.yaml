@@ -190,6 +190,24 @@ spec:
             summary: Payments will soon fail at the gateways of {{ $labels.swarm }}
             description: Their certificate, for clients or for validators, or a revocation list is about to expire.
             runbook_url: /d/swarm-runbooks?viewPanel=120802&section=gatewaycertificateoverdue
+        - alert: RevocationListStale
+          expr: min by (swarm, bic, authority) (gateway_revocation_list_current) == 0
+          for: 60m
+          labels:
+            severity: warning
+          annotations:
+            summary: Gateways of {{ $labels.swarm }} get no current revocation list of {{ $labels.authority }} at {{ $labels.bic }}
+            description: They miss new revocations, and one that starts now may refuse that authority's certificates.
+            runbook_url: /d/swarm-runbooks?viewPanel=335784&section=revocationliststale
+        - alert: RevocationListMissing
+          expr: min by (swarm, bic, authority) (gateway_revocation_list_end_timestamp_seconds) < time() + 2 * 86400
+          for: 2m
+          labels:
+            severity: critical
+          annotations:
+            summary: Certificates of {{ $labels.authority }} at {{ $labels.bic }} get 503 in {{ $labels.swarm }}, now or within two days
+            description: A gateway has no revocation list of that authority, or its last one is about to end. Other banks are served.
+            runbook_url: /d/swarm-runbooks?viewPanel=745057&section=revocationlistmissing
         - alert: CallersRefused
           expr: sum by (swarm) (increase(gateway_access_refusals_total{kind=~"certificate|permission"}[10m])) > 20
           for: 5m

@@ -66,6 +66,10 @@ spec:
               value: {{ include "validator-swarm.image" . | quote }}
             - name: SWARM_EXTENSIONS_IMAGE
               value: {{ include "validator-swarm.extensionsImage" . | quote }}
+            {{- with .Values.editorPolicy.bankEndpoints }}
+            - name: SWARM_BANK_ENDPOINTS
+              value: {{ join " " . | quote }}
+            {{- end }}
             - name: SWARM_LEASE_NAME
               value: {{ .Values.leaseName | default $name | quote }}
             - name: SWARM_LOG_LEVEL

@@ -320,6 +320,25 @@ tests:
         eval_time: 26m
         exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Payments will soon fail at the gateways of b/q, description: "Their certificate, for clients or for validators, or a revocation list is about to expire.", runbook_url: "/d/swarm-runbooks?viewPanel=120802&section=gatewaycertificateoverdue" } }]
 
+  - name: one gateway gets no new revocation list of one bank, whose last one ends in two days and 70 minutes
+    interval: 1m
+    input_series:
+      - { series: 'gateway_revocation_list_current{swarm="b/q",bic="QSWADEFFXXX",authority="ca",pod="a"}', values: 0x80 }
+      - { series: 'gateway_revocation_list_current{swarm="b/q",bic="QSWADEFFXXX",authority="ca",pod="b"}', values: 1x80 }
+      - { series: 'gateway_revocation_list_current{swarm="b/q",bic="QSWBUS33XXX",authority="ca",pod="a"}', values: 1x80 }
+      - { series: 'gateway_revocation_list_end_timestamp_seconds{swarm="b/q",bic="QSWADEFFXXX",authority="ca",pod="a"}', values: 177000x80 }
+      - { series: 'gateway_revocation_list_end_timestamp_seconds{swarm="b/q",bic="QSWADEFFXXX",authority="ca",pod="b"}', values: 691200x80 }
+      - { series: 'gateway_revocation_list_end_timestamp_seconds{swarm="b/q",bic="QSWBUS33XXX",authority="ca",pod="a"}', values: 691200x80 }
+    alert_rule_test:
+      - { alertname: RevocationListStale, eval_time: 59m }
+      - alertname: RevocationListStale
+        eval_time: 61m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, authority: ca, severity: warning }, exp_annotations: { summary: "Gateways of b/q get no current revocation list of ca at QSWADEFFXXX", description: "They miss new revocations, and one that starts now may refuse that authority's certificates.", runbook_url: "/d/swarm-runbooks?viewPanel=335784&section=revocationliststale" } }]
+      - { alertname: RevocationListMissing, eval_time: 71m }
+      - alertname: RevocationListMissing
+        eval_time: 74m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, authority: ca, severity: critical }, exp_annotations: { summary: "Certificates of ca at QSWADEFFXXX get 503 in b/q, now or within two days", description: "A gateway has no revocation list of that authority, or its last one is about to end. Other banks are served.", runbook_url: "/d/swarm-runbooks?viewPanel=745057&section=revocationlistmissing" } }]
+
   - name: one swarm's gateways refuse a certificate and cannot file their log, and another's are only scanned
     interval: 30s
     input_series:

@@ -49,8 +49,9 @@ const delegate = fc.record({
 const certificate = one(1, 4_000).map((n) => `-----BEGIN CERTIFICATE-----${"A".repeat(n)}-----END CERTIFICATE-----`);
 const serials = upTo(maxRevokedSerials, (i) => i.toString(16).toUpperCase());
 const subject = one("CN=a", `CN=${"\u{10FFFF}".repeat(126)}`, "CN=\ud800", 'CN="__proto__', "CN=\u0000\u2028");
+const revocationLists = maybe(upTo(3, (i) => `http://${"a".repeat(240)}/${i}`));
 const access = {
-  authorities: maybe(fc.array(fc.record({ name: one(..."abcde"), certificate }), { maxLength: 2 })),
+  authorities: maybe(fc.array(fc.record({ name: one(..."abcde"), certificate, revocationLists }), { maxLength: 2 })),
   principals: fc
     .tuple(
       upTo(maxPrincipals, (i) => `n${i}`),

@@ -2,7 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { ServerHttp2Session } from "node:http2";
 import type { TLSSocket } from "node:tls";
-import { createRevocationCheck, parseTrustStore } from "../../../lib/net/certificate-revocation.ts";
+import { parseTrustStore } from "../../../lib/net/certificate-revocation.ts";
 import {
   leadsTo,
   parsePemCertificates,
@@ -17,7 +17,8 @@ import { groupRightsOf, siteRightsOf } from "./site-rights.ts";
 
 interface Authenticated {
   readonly caller: Caller;
-  readonly leaf?: X509Certificate;
+  /** The certificates that the caller has shown, leaf first. */
+  readonly chain?: readonly X509Certificate[];
   /** The certificates by which a site may vouch for the caller. */
   readonly path: readonly X509Certificate[];
 }
@@ -42,6 +43,7 @@ const isOfBank = (caller: Caller) => caller.kind === "certificate" && caller.ban
 export function createSessionCallers({ sites, banks, hasRole, gateways = [] }: SessionCallersOptions, ca = "") {
   const open = new Map<ServerHttp2Session, Authenticated>();
   let ownAuthorities = parsePemCertificates(ca);
+  let trusted = ca === "" ? undefined : parseTrustStore(ca);
   let known = sites?.();
   let isFollowing = false;
 
@@ -79,11 +81,13 @@ export function createSessionCallers({ sites, banks, hasRole, gateways = [] }: S
     const [leaf] = chain;
     // Node calls a resumed session authorized even if it never had a certificate.
     if (!leaf) return "the client has no certificate";
+    if (socket.authorized && trusted?.isRevoked(chain))
+      return "the own authority no longer vouches for the client's certificate: it is revoked";
     const subject = socket.authorized ? subjectOf(leaf) : "";
     const group = socket.authorized ? groupRightsOf(leaf, gateways) : undefined;
     const own = { kind: "certificate", subject, group, address: socket.remoteAddress } as const;
     const valid = validClientPath(chain, Date.now());
-    // The own authority is on the chain too, which must not bring a revoked certificate back.
+    // The own authority is on the chain too, which must not bring back a certificate that the handshake has refused.
     const isDecided = socket.authorized ? hasRole?.(own) : leadsTo(valid, ownAuthorities);
     const path = isDecided ? [] : valid;
     const site = siteRightsOf(path, known ?? []);
@@ -93,7 +97,7 @@ export function createSessionCallers({ sites, banks, hasRole, gateways = [] }: S
     const bank = directory?.institutions[grant?.institution ?? -1]?.bic;
     if (path.length > 0 || bank) follow();
     if (socket.authorized || site || bank)
-      return { caller: { ...caller, bank, principal: grant?.principal.name }, leaf, path };
+      return { caller: { ...caller, bank, principal: grant?.principal.name }, chain, path };
     return `neither the own authority (${socket.authorizationError}) nor a site or a bank vouches for the client's certificate`;
   }
 
@@ -104,9 +108,9 @@ export function createSessionCallers({ sites, banks, hasRole, gateways = [] }: S
     /** Open connections were accepted under the previous revocation list. */
     renew(pem: string): void {
       ownAuthorities = parsePemCertificates(pem);
-      const isRevoked = createRevocationCheck(parseTrustStore(pem));
-      for (const [session, { caller, leaf }] of open)
-        if (caller.kind === "certificate" && caller.subject !== "" && isRevoked(leaf)) session.destroy();
+      trusted = parseTrustStore(pem);
+      for (const [session, { caller, chain = [] }] of open)
+        if (caller.kind === "certificate" && caller.subject !== "" && trusted.isRevoked(chain)) session.destroy();
     },
   };
 }

@@ -118,6 +118,21 @@ describe("a bank's access", () => {
     expect(revoke(...Array.from({ length: 32 }, (_, at) => String(at)))).toMatch(/no room/);
   });
 
+  test("keeps an authority's revocation lists until a grant names others", () => {
+    const { order, bank } = setUp();
+    const certificate = "-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----";
+    function listsAfter(more: object) {
+      expect(order({ kind: "grant-access", bic, authorities: [{ name: "ca", certificate, ...more }] })).toBe("");
+      return bank().access?.authorities?.[0]?.revocationLists;
+    }
+    const revocationLists = ["http://pki.example/ca.crl"];
+    expect([{ revocationLists }, {}, { revocationLists: [] }].map(listsAfter)).toEqual([
+      revocationLists,
+      revocationLists,
+      [],
+    ]);
+  });
+
   test("stamps a person anew when one of their certificates ends, and not when one is added", () => {
     const { order, bank, chain } = setUp();
     const authority = (name: string) => ({

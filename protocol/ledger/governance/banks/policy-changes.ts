@@ -150,8 +150,14 @@ function grantAccess(
     const { revokedSerials = former?.revokedSerials } = given;
     return revokedSerials ? { ...given, revokedSerials } : given;
   };
+  // Nor must the renewal of an authority's certificate.
+  const keepLists = (given: (typeof authorities)[number]) => {
+    const former = bank.access?.authorities?.find(({ name }) => name === given.name);
+    const { revocationLists = former?.revocationLists } = given;
+    return revocationLists ? { ...given, revocationLists } : given;
+  };
   const access: Access = {
-    authorities: merge(bank.access?.authorities, authorities),
+    authorities: merge(bank.access?.authorities, authorities.map(keepLists)),
     principals: merge(bank.access?.principals, principals.map(keepRevocations)),
   };
   const unknown = principals

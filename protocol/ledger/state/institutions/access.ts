@@ -32,8 +32,17 @@ export const pemCertificate = z
 /** A SHA-256 hash. */
 export const fingerprint = z.string().regex(/^[0-9a-f]{64}$/, "must be a SHA-256 hash in lower-case hexadecimal");
 
+export const bankUrl = z
+  .string()
+  .regex(/^https?:\/\/[!"$-?A-~]{1,248}$/, "must be an http or https URL without credentials");
+
 /** A certificate authority that issues the bank's client certificates itself, with no intermediate below it. */
-export const authoritySchema = z.strictObject({ name: accessName, certificate: pemCertificate });
+export const authoritySchema = z.strictObject({
+  name: accessName,
+  certificate: pemCertificate,
+  /** Addresses that each serve its complete revocation list. A grant that leaves this out keeps them. */
+  revocationLists: z.array(bankUrl).max(3).refine(isDistinct, "names an address twice").optional(),
+});
 
 /** Serial numbers of certificates, as `openssl x509 -serial` prints them. */
 export const serialNumbers = z
@@ -92,6 +101,7 @@ export const accessStateSchema = z.strictObject({
 });
 
 export type Access = z.output<typeof accessStateSchema>;
+export type Authority = NonNullable<Access["authorities"]>[number];
 export type Principal = NonNullable<Access["principals"]>[number];
 
 /** Returns the subjects and key hashes by which a principal is recognised. A hash has no `=`, so the two never clash. */

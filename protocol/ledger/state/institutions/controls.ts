@@ -4,11 +4,10 @@
  */
 
 import { z } from "zod";
-import { fingerprint, isDistinct } from "./access.ts";
+import { bankUrl, fingerprint, isDistinct } from "./access.ts";
 
 const listOf = <Item extends z.ZodType>(item: Item, max: number) =>
   z.array(item).max(max).refine(isDistinct, "names an entry twice");
-const url = z.string().regex(/^https?:\/\/[!"$-?A-~]{1,248}$/, "must be an http or https URL without credentials");
 const days = z.int().min(1).max(36_500);
 const lock = z.strictObject({ mode: z.enum(["Governance", "Compliance"]), days }).nullable();
 /** The reference of the case. */
@@ -36,7 +35,7 @@ const fields = {
   screening: z
     .strictObject({
       /** Gateways must ask one of these. */
-      urls: listOf(url, 8).min(1),
+      urls: listOf(bankUrl, 8).min(1),
       /** Gateways must take the service's authority from one of these Secrets. Absent: a public one vouches for it. */
       secretNames: listOf(z.string().regex(/^[a-z0-9.-]{1,253}$/, "must be the name of a Secret"), 8)
         .min(1)
@@ -46,7 +45,7 @@ const fields = {
     })
     .nullable(),
   /** The only URLs to which gateways may push the bank's feeds. */
-  webhooks: listOf(url, 8),
+  webhooks: listOf(bankUrl, 8),
   /** Hashes of the certificates (DER) that may sign the headers of its documents. null: they need no signature. */
   headerSigners: listOf(fingerprint, 8).min(1).nullable(),
   /** Whether gateways may pay its returns without finding their originals. */

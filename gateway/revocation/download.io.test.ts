@@ -1,0 +1,29 @@
+import { expect, test } from "vitest";
+import { serveList } from "../testing/openssl-authority.ts";
+import { download, isAllowed, MAX_LIST_BYTES } from "./download.ts";
+
+const never = AbortSignal.any([]);
+
+test("an endpoint allows its own bank, and its origin or exactly its URL", () => {
+  const endpoints = ["A:http://pki.example", "B:http://shared.example/b.crl"];
+  const allows = (bic: string, url: string) => isAllowed(endpoints, bic, url);
+  expect([allows("A", "http://pki.example/a.crl"), allows("B", "http://shared.example/b.crl")]).toEqual([true, true]);
+  expect(allows("B", "http://pki.example/a.crl")).toBe(false);
+  expect(allows("B", "http://shared.example/b.crl/../admin")).toBe(false);
+  for (const url of ["http://pki.example.org/", "http://pki.example:81/"]) expect(allows("A", url)).toBe(false);
+  expect([isAllowed([], "A", "http://a/"), isAllowed(["*"], "A", "http://a/")]).toEqual([false, true]);
+});
+
+test("a download is bounded in size and time, and follows no redirect", async () => {
+  const server = await serveList(Buffer.alloc(MAX_LIST_BYTES));
+  expect(await download(server.url, never)).toHaveLength(MAX_LIST_BYTES);
+  server.answer = (response) => response.write(Buffer.alloc(MAX_LIST_BYTES + 1));
+  expect(await download(server.url, never)).toMatchObject({ reason: expect.stringContaining("more than") });
+  server.answer = (response) => response.write("a beginning");
+  expect(await download(server.url, never, 100)).toMatchObject({ reason: "no complete response in time" });
+  const other = await serveList(Buffer.of());
+  server.answer = (response) => response.writeHead(302, { location: other.url }).end();
+  expect(await download(server.url, never)).toMatchObject({ reason: "HTTP 302" });
+  expect(other.requests).toBe(0);
+  expect(await download("http://[", never)).toMatchObject({ kind: "unusable" });
+});

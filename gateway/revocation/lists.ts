@@ -1,0 +1,154 @@
+/**
+ * Follows the revocation lists of the served banks' authorities (docs/operations/revocation-lists.md). Only the chain
+ * names their addresses, so neither a caller nor a setting can choose one or turn the check off.
+ */
+import type { X509Certificate } from "node:crypto";
+import type { Logger } from "pino";
+import { sleep } from "../../lib/async/sleep.ts";
+import { serialOf } from "../../lib/net/revocation-list.ts";
+import { type ClientCertificate, type Grant, parseAuthority } from "../../protocol/bank-certificates.ts";
+import type { Directory } from "../chain/participant-directory.ts";
+import type { GatewayConfig } from "../runtime/config.ts";
+import type { Metrics } from "../runtime/metrics.ts";
+import { isAllowed } from "./download.ts";
+import { FollowedList } from "./followed-list.ts";
+import { distributionPointsOf } from "./verify.ts";
+
+interface Options {
+  readonly config: Pick<GatewayConfig, "institutions" | "bankEndpoints" | "revocationListRefreshMs">;
+  readonly directory: () => Directory | undefined;
+  readonly metrics: Metrics;
+  readonly log: Logger;
+  readonly signal: AbortSignal;
+}
+
+interface Entry {
+  readonly labels: { readonly bic: string; readonly authority: string };
+  /** The authority's, in PEM. */
+  readonly certificate: string;
+  readonly followed: FollowedList;
+}
+
+/** A bank, and the authority through which it vouches for a certificate. */
+type Voucher = Pick<Grant, "institution" | "authority">;
+
+const TICK_MS = 250;
+
+/** A certificate is parsed once for its connection, and not for each request. */
+const points = new WeakMap<ClientCertificate, readonly string[]>();
+
+function pointsIn(certificate: ClientCertificate): readonly string[] {
+  if (!points.has(certificate)) points.set(certificate, distributionPointsOf(certificate.x509));
+  return points.get(certificate)!;
+}
+
+export class RevocationLists {
+  readonly #options: Options;
+  /** The installation's `editorPolicy.bankEndpoints`. A change applies with the next fetch. */
+  endpoints: readonly string[];
+  #directory: Directory | undefined;
+  /** By the bank's index and the authority's name. */
+  #entries = new Map<string, Entry>();
+  /** Those of the first directory, while they are followed. */
+  #first: readonly Entry[] | undefined;
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.endpoints = options.config.bankEndpoints;
+  }
+
+  /** Returns whether the list of the grant's authority has the certificate. A list of any age suffices for that. */
+  revokes(grant: Voucher, certificate: ClientCertificate): boolean {
+    if (!grant.authority?.revocationLists?.length) return false;
+    return this.#followedFor(grant)?.list?.serials.has(serialOf(certificate.x509)) ?? false;
+  }
+
+  /** Returns why the certificate could be revoked although no list has it; undefined if it cannot. `now`: ms. */
+  whyUnknown(grant: Voucher, certificate: ClientCertificate, now: number): string | undefined {
+    const { authority } = grant;
+    if (!authority?.revocationLists?.length) return undefined;
+    const followed = this.#followedFor(grant);
+    if (!followed || now > followed.end)
+      return `this gateway has no usable revocation list of the authority ${authority.name}; its log says why`;
+    const scope = followed.list?.scope;
+    return scope === undefined || pointsIn(certificate).some((point) => scope.includes(point))
+      ? undefined
+      : `the revocation list of the authority ${authority.name} is for another distribution point than this certificate's`;
+  }
+
+  /** True until each list has been asked for once. A list that fails, or is named later, keeps no other bank waiting. */
+  get isStarting(): boolean {
+    this.#current();
+    return this.#first?.some(({ followed }) => followed.isUntried) ?? false;
+  }
+
+  /** Resolves when the signal aborts. Rejects only for a bug. */
+  async run(): Promise<void> {
+    const { config, signal } = this.#options;
+    const bugs: unknown[] = [];
+    for (; !signal.aborted; await sleep(Math.min(TICK_MS, config.revocationListRefreshMs), signal)) {
+      if (bugs.length > 0) throw bugs[0];
+      // No round is awaited, so that no bank's server delays another's list.
+      for (const { followed } of this.#current().values()) followed.refreshIfDue().catch((bug) => bugs.push(bug));
+      this.#measure();
+    }
+  }
+
+  #measure(): void {
+    const { gateway_revocation_list_current: current, gateway_revocation_list_end_timestamp_seconds: end } =
+      this.#options.metrics;
+    for (const { labels, followed } of this.#entries.values()) {
+      current.set(labels, followed.isCurrent(Date.now()) ? 1 : 0);
+      end.set(labels, followed.end / 1_000);
+    }
+  }
+
+  #followedFor({ institution, authority }: Voucher): FollowedList | undefined {
+    return this.#current().get(`${institution} ${authority?.name}`)?.followed;
+  }
+
+  /** Returns the entries for the newest directory. */
+  #current(): ReadonlyMap<string, Entry> {
+    const { config, directory, metrics } = this.#options;
+    const newest = directory();
+    if (newest === undefined || newest === this.#directory) return this.#entries;
+    const before = this.#entries;
+    this.#directory = newest;
+    this.#entries = new Map();
+    for (const { bic } of config.institutions) {
+      const bank = newest.institutions.get(newest.institution(bic) ?? -1);
+      for (const authority of bank?.policy?.access.authorities ?? []) {
+        const { name, certificate, revocationLists = [] } = authority;
+        const parsed = revocationLists.length > 0 && parseAuthority(authority);
+        if (!parsed) continue;
+        const key = `${bank?.index} ${name}`;
+        const known = before.get(key);
+        const labels = { bic, authority: name };
+        const entry =
+          known?.certificate === certificate ? known : { labels, certificate, followed: this.#follow(labels, parsed) };
+        entry.followed.useAddresses(revocationLists);
+        this.#entries.set(key, entry);
+      }
+    }
+    const kept = new Set(this.#entries.values());
+    this.#first = this.#first?.filter((entry) => kept.has(entry)) ?? [...kept];
+    for (const [key, { labels }] of before) {
+      if (this.#entries.has(key)) continue;
+      metrics.gateway_revocation_list_current.remove(labels);
+      metrics.gateway_revocation_list_end_timestamp_seconds.remove(labels);
+    }
+    return this.#entries;
+  }
+
+  #follow(labels: Entry["labels"], authority: X509Certificate): FollowedList {
+    const { config, log, signal } = this.#options;
+    return new FollowedList({
+      bic: labels.bic,
+      authority,
+      isAllowed: (url) => isAllowed(this.endpoints, labels.bic, url),
+      refreshMs: config.revocationListRefreshMs,
+      log: log.child(labels),
+      signal,
+    });
+  }
+}

@@ -143,10 +143,10 @@ export function whyUnfit({ x509 }: ClientCertificate): string | undefined {
 const hasIssued = (issuer: X509Certificate, leaf: X509Certificate) =>
   leaf.checkIssued(issuer) && leaf.verify(issuer.publicKey);
 
-const parsed = new WeakMap<Authority, X509Certificate | undefined>();
+const parsed = new WeakMap<object, X509Certificate | undefined>();
 
 /** Returns undefined unless it is an authority's certificate. The ledger takes any text in PEM, so this never throws. */
-export function parseAuthority(authority: Authority): X509Certificate | undefined {
+export function parseAuthority(authority: Pick<Authority, "name" | "certificate">): X509Certificate | undefined {
   if (!parsed.has(authority)) {
     try {
       const certificate = new X509Certificate(authority.certificate);

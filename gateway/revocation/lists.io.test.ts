@@ -39,8 +39,8 @@ async function setUp() {
     const settings = { bankEndpoints, revocationListRefreshMs: 20 };
     const served = await startTlsGateway(temporaryFolder(), swarm, root, undefined, settings);
     onTestFinished(served.close);
-    const { gateway, logged } = served;
-    gateway.log.level = "warn";
+    const { gateway, log, logged } = served;
+    log.level = "warn";
     return {
       ...served,
       isReady: () => probesForBanks(gateway).ready() === "",

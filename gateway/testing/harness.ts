@@ -157,7 +157,7 @@ export async function serveGateway(settings: object, now?: () => number, renewMs
     server.closeAllConnections();
     await gateway.close();
   }
-  return { gateway, server, port, grpcPort, quotas, drain, close, logged };
+  return { gateway, server, port, grpcPort, quotas, drain, close, log, logged };
 }
 
 /** Writes each bank's key under its BIC, and `delegate`. Returns the gateway's `institutions`. */

@@ -27,7 +27,12 @@ import {
 import { outcomeSchema } from "./desk/actions/orders.ts";
 import { queueSchema, recallsSchema } from "./desk/commands/json-output-schemas.ts";
 import { reconciliationSchema } from "./desk/statement/checks.ts";
-import { filledKeysSchema, governResultSchema, publicKeyResultSchema } from "./governance/json-output-schemas.ts";
+import {
+  filledKeysSchema,
+  governResultSchema,
+  keyProofResultSchema,
+  publicKeyResultSchema,
+} from "./governance/json-output-schemas.ts";
 import { linkAuditSchema, linkChangeSchema, linkStatusSchema } from "./links/json-output-schemas.ts";
 import { text } from "./output/schema-fields.ts";
 import { checkResultSchema, submitResultSchema } from "./payments/json-output-schemas.ts";
@@ -140,6 +145,7 @@ export const outputSchemas = {
   "link audit": linkAuditSchema,
   "key generate": publicKeyResultSchema,
   "key fill": filledKeysSchema,
+  "key prove": keyProofResultSchema,
   "key public": publicKeyResultSchema,
   explain: explainResultSchema,
   logs: logLine,

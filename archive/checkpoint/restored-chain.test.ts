@@ -169,6 +169,17 @@ describe("the statement", () => {
     expect(await signedBy(governor, outsider)).toMatchObject({ kind: "restored" });
   });
 
+  test("needs every key that a correction adds, also if the threshold does not", async () => {
+    const keys = [governor, outsider].map(({ publicKey }) => bytesToHex(publicKey));
+    const chain = chainOf({ ...restorable(), corrections: [{ kind: "set-governance", threshold: 1, keys }] });
+    const signedBy = (...signers: Ed25519Signer[]) =>
+      withOpenVolume(folder(), (volume) => sendState(chain, volume, signers));
+    expect(await signedBy(governor)).toMatchObject({
+      reason: expect.stringContaining(`${keys[1]}, which the corrections add`),
+    });
+    expect(await signedBy(governor, outsider)).toMatchObject({ kind: "restored" });
+  });
+
   test("counts each key once, and has one reading", async () => {
     const { chainId } = chainOf();
     const governance = { keys: [governor, outsider].map(({ publicKey }) => bytesToHex(publicKey)), threshold: 2 };

@@ -10,6 +10,7 @@ import { isRecord, type JsonRecord, textAt } from "../../operator/kube/object-ty
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { moneySettings } from "../../protocol/ledger/state/accounts/settings.ts";
 import { type Action, type ActionDocument, actionSchema } from "../../protocol/ledger/state/governance/action.ts";
+import { keyProofSchema } from "../../protocol/ledger/state/governance/key-proof.ts";
 import { readInput } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { exitCodes } from "../output/exit-codes.ts";
@@ -24,12 +25,31 @@ export interface ChangeOptions {
   /** `BIC:CURRENCY` or `BIC:CURRENCY:BALANCE`. */
   readonly account?: readonly string[];
   readonly threshold?: number;
+  /** Files with one proof of a governance key each. */
+  readonly proof?: readonly string[];
 }
 
 const usageError = (reason: string) => failed(exitCodes.usage, reason);
 
 /** Reads the change that a command line names: `admit CARD`, `expel SITE`, `cancel ID`, or a file. */
-export function readProposedChange(words: readonly string[], { filename, account, threshold }: ChangeOptions): Change {
+export function readProposedChange(words: readonly string[], options: ChangeOptions): Change {
+  const change = readNamedChange(words, options);
+  return change.kind === "change" && options.proof ? withProofs(change.action, options.proof) : change;
+}
+
+function withProofs(action: Action, files: readonly string[]): Change {
+  if (action.kind !== "set-governance" && action.kind !== "change-site")
+    return usageError("--proof belongs to set-governance or change-site.");
+  const proofs = [...(action.proofs ?? [])];
+  for (const file of files) {
+    const proof = keyProofSchema.safeParse(readInput(file)?.toString("utf8").trim()).data;
+    if (!proof) return usageError(`${file} cannot be read, or is not what \`swarm key prove\` has printed.`);
+    proofs.push(proof);
+  }
+  return { kind: "change", action: { ...action, proofs } };
+}
+
+function readNamedChange(words: readonly string[], { filename, account, threshold }: ChangeOptions): Change {
   const [verb, subject = ""] = words;
   if (filename !== undefined && !verb && !account && threshold === undefined) return withYaml(filename, readChange);
   const isShort = filename === undefined && words.length === 2;

@@ -43,10 +43,19 @@ export function addKeyCommands({ command, run }: CommandBuilder): void {
     .action((file: string, options: ClusterCommandOptions<{ device?: string }>) =>
       run(options, async (output) => (await import("./keygen.ts")).generateKey(file, options.device, output)),
     );
-  command("fill", "Create the keys that a new swarm's manifest lacks, and write their public keys into it.")
+  command(
+    "fill",
+    "Create the keys that a new swarm's manifest lacks, and write their public keys and governors' proofs into it.",
+  )
     .argument("<manifest>", "YAML file with one ValidatorSwarm; key files go beside it, and none is ever replaced")
     .action((file: string, options: OutputOptions) =>
       run(options, async (output) => (await import("./fill-keys.ts")).fillKeys(file, output)),
+    );
+  command("prove", "Print the proof that a key can sign, without which it cannot become a governor's.")
+    .argument("<file>", "key file, or what a key file can contain: a pkcs11: URI or the ARN of a KMS key")
+    .requiredOption("--chain <id>", "the chain's id (`status.chainId`) or, if it is not founded yet, its name")
+    .action((key: string, options: ClusterCommandOptions<{ chain: string }>) =>
+      run(options, async (output) => (await import("./prove-key.ts")).showKeyProof(key, options.chain, output)),
     );
   command("public", "Print the public key of a private key, and check that the private key can sign.")
     .argument(
@@ -86,6 +95,7 @@ function addProposalCommands({ command, onCluster, inCluster, run }: CommandBuil
     .argument("[change...]", "`admit CARD`, `expel SITE` or `cancel ID`; any other change is given with -f")
     .option("-f, --filename <file>", changeHelp)
     .option("--sign <file...>", keysHelp)
+    .option("--proof <file...>", "with set-governance or change-site: what new governors made with `swarm key prove`")
     .option("--account <account...>", "with admit: accounts to open, as BIC:CURRENCY or BIC:CURRENCY:BALANCE")
     .option("--threshold <count>", "with admit or expel: approvals that later proposals need", parseCount)
     .option(

@@ -30,11 +30,3 @@ test.each<ActionDocument>([
   expect(govern(action)).toBe("");
   for (const site of "abcd") expect(text).toMatch(new RegExp(`power of ${site} +12 +${powerOf(site)}\\b`));
 });
-
-test.each([true, false])("signers are warned of governors with unproven keys, also in a list: %s", (isWaived) => {
-  const { chain, ledger } = foundConsortium();
-  const action = { kind: "set-governance", threshold: 1, keys: ["ab".repeat(32)], withUnprovenKeys: isWaived };
-  const proposal = proposalSchema.parse({ action, expiresAt: 1, nonce: 0 });
-  const text = describeProposal(chain.chainId, proposal, describeGovernance(ledger.state), true);
-  expect(text.includes("Warning: if the new keys cannot sign")).toBe(isWaived);
-});

@@ -150,7 +150,6 @@ export function describeTarget(id: string, { proposals = [] }: GovernanceStatus)
 const waiverWarning = "Warning: if the new or silent seats do not vote afterwards, the chain stops until they do.";
 const unknownEffectWarning =
   "Warning: what this does to voting power and governance is not shown, because the ConfigMap SWARM-state could not be read.";
-const unprovenKeysWarning = "Warning: if the new keys cannot sign, governance is locked out for good.";
 const silentShardsWarning =
   "Warning: a shard that has not heard of this can be renewed or restored only with the former keys.";
 const nothingLostWarning =
@@ -171,8 +170,7 @@ export function describeProposal(
     ...describeEffect(governance, action),
     ...(action.kind === "cancel-proposal" ? [describeTarget(action.proposal, governance)] : []),
     ...(waivesLiveQuorum(action) ? [waiverWarning] : []),
-    ...(action.kind === "set-governance" && action.withUnprovenKeys ? [unprovenKeysWarning] : []),
-    ...(action.kind === "set-governance" && action.withSilentShards ? [silentShardsWarning] : []),
+    ...("withSilentShards" in action && action.withSilentShards ? [silentShardsWarning] : []),
     ...("assumeNothingLost" in action && action.assumeNothingLost ? [nothingLostWarning] : []),
   ].join("\n");
 }

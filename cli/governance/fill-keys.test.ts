@@ -1,6 +1,6 @@
 import { copyFileSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { readSample } from "../../operator/api/testing/samples.ts";
 import { readSeed } from "../../operator/apply/read-key-secrets.ts";
@@ -26,7 +26,7 @@ test("every placeholder gets a key whose file only its owner reads, and the comm
   const { at, read, contents, fill } = openFolder();
   expect(await fill()).toBe(exitCodes.ok);
   const { spec } = cardInputOf(read("production.yaml"));
-  expect(checkGenesisKeys(spec)).toMatchObject([{ result: "ok" }]);
+  expect(checkGenesisKeys(spec, "production", Date.now())).toMatchObject([{ result: "ok" }]);
   for (const { bic, key } of spec.genesis.institutions)
     expect(readSeed(read(`institutions/${bic}.hex`))?.publicKey).toBe(key);
   expect(Object.keys(contents()).filter((file) => file.endsWith(".hex"))).toHaveLength(9);
@@ -36,8 +36,20 @@ test("every placeholder gets a key whose file only its owner reads, and the comm
   expect(comments(read("production.yaml"))).toEqual(comments(readSample("production")));
 });
 
+test("the governors' proofs found no other chain, and none after two weeks", async () => {
+  const { read, fill } = openFolder();
+  await fill();
+  const { spec } = cardInputOf(read("production.yaml"));
+  const missing = (text: string) => [{ result: "missing", message: expect.stringContaining(text) }];
+  expect(checkGenesisKeys(spec, "staging", Date.now())).toMatchObject(missing("a proof for another chain"));
+  expect(checkGenesisKeys(spec, "production", Date.now() + 14 * 86_400_000)).toMatchObject(missing("an expired proof"));
+});
+
 test("no later run replaces a key, not even with a fresh copy of the sample or beside another run", async () => {
   const { reset, contents, fill } = openFolder();
+  // Proofs that are made at the same time are equal.
+  vi.useFakeTimers({ toFake: ["Date"] });
+  onTestFinished(() => void vi.useRealTimers());
   await Promise.all([fill(), fill()]);
   const first = contents();
   await fill();

@@ -13,13 +13,16 @@ import { isSampleKey } from "../../operator/api/sample-keys.ts";
 import { parseValidatorSwarm, type ValidatorSwarmSpec } from "../../operator/api/validator-swarm.ts";
 import { checkAuthorities } from "../../operator/needs/access.ts";
 import { delegateKey } from "../../operator/objects/names.ts";
+import { checkFoundingGovernors } from "../../operator/sites/founding-governors.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { keyOfProof } from "../../protocol/ledger/state/governance/key-proof.ts";
 import { tryReadFile } from "../client/read-file.ts";
 import { tryReplaceFile } from "../client/replace-file.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
 import { table } from "../output/terminal-formatting.ts";
 import type { FilledKeys } from "./json-output-schemas.ts";
+import { makeKeyProof } from "./prove-key.ts";
 
 /** A key of the swarm. */
 interface Slot {
@@ -48,24 +51,46 @@ export async function fillKeys(manifest: string, output: Output): Promise<ExitCo
   const document = parseDocument(text);
   const slots = slotsOf(document.toJS().spec.genesis ?? {}, dirname(manifest));
   const keys: FilledKeys["keys"] = [];
+  const { metadata, spec } = parsed.swarm;
+  const { proofs: given = [], threshold } = spec.genesis.governance;
+  const proofs = [...given];
+  const governors = () => keys.filter((_, i) => slots[i]?.path?.[0] === "governance");
   try {
     await claimFolder(manifest);
     // Files that are there come first, so that a conflict is found before anything is created.
     for (const slot of slots) if (existsSync(slot.file)) await readPublicKey(slot);
     for (const slot of slots) keys.push(await ensureKey(slot));
+    proofs.push(...(await makeMissingProofs(governors(), given, metadata.name)));
   } catch (error) {
     return output.fail(exitCodes.refused, `${(error as Error).message}. No key was replaced.`);
   }
   const filled = slots.flatMap(({ path, named }, i) => (path && !named ? [{ path, key: keys[i]?.publicKey }] : []));
   for (const { path, key } of filled) document.setIn(["spec", "genesis", ...path], key);
-  const failure = filled.length > 0 ? tryReplaceFile(manifest, document.toString({ lineWidth: 0 })) : "";
+  const hasNewProofs = proofs.length > given.length;
+  if (hasNewProofs) document.setIn(["spec", "genesis", "governance", "proofs"], proofs);
+  const failure =
+    filled.length > 0 || hasNewProofs ? tryReplaceFile(manifest, document.toString({ lineWidth: 0 })) : "";
   if (failure !== "") return output.fail(exitCodes.failed, failure);
   if (output.json) writeJson(output, { keys } satisfies FilledKeys);
   else printKeys(keys, `${filled.length} public keys were written into ${manifest}.`, output);
+  const governance = { threshold, proofs, keys: governors().map(({ publicKey }) => publicKey) };
+  const unproven = checkFoundingGovernors(governance, metadata.name, Date.now());
+  if (unproven !== "") output.error(unproven);
   // Only a bank can name its authority, so this command cannot fill it in.
-  for (const { message, remedy } of checkAuthorities(parsed.swarm.spec, Date.now()))
+  for (const { message, remedy } of checkAuthorities(spec, Date.now()))
     output.error(`No chain is founded with this manifest yet. ${message} ${remedy}`);
   return exitCodes.ok;
+}
+
+/** An expired proof stays, because the chain may have started from this manifest, whose `genesis` cannot change then. */
+function makeMissingProofs(governors: FilledKeys["keys"], given: readonly string[], chain: string): Promise<string[]> {
+  const proven = given.map(keyOfProof);
+  const lacking = governors.filter(({ publicKey, result }) => result !== "elsewhere" && !proven.includes(publicKey));
+  return Array.fromAsync(lacking, async ({ file }) => {
+    const made = await makeKeyProof(file, chain);
+    if (made.kind === "failed") throw new Error(`${file}: ${made.reason.replace(/\.$/, "")}`);
+    return made.proof;
+  });
 }
 
 function slotsOf({ governance, institutions = [], delegate }: WrittenGenesis, folder: string): readonly Slot[] {

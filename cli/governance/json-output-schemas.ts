@@ -21,6 +21,13 @@ export const publicKeyResultSchema = z.object({ publicKey: text("Ed25519 public 
 /** JSON output of `swarm key public`. */
 export type PublicKeyResult = Readonly<z.infer<typeof publicKeyResultSchema>>;
 
+export const keyProofResultSchema = publicKeyResultSchema.extend({
+  expiresAt: text("When the proof expires, RFC 3339."),
+  proof: text("The proof, for `proofs` in a change, a manifest or terms."),
+});
+/** JSON output of `swarm key prove`. */
+export type KeyProofResult = Readonly<z.infer<typeof keyProofResultSchema>>;
+
 export const filledKeysSchema = z.object({
   keys: z
     .array(

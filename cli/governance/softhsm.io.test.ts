@@ -2,8 +2,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
 import { createSoftHsm, hasSoftHsm, needsSoftHsm, type SoftHsm } from "../../lib/keys/testing/softhsm.ts";
+import { checkKeyProof } from "../../protocol/ledger/state/governance/key-proof.ts";
 import { parseTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
 import { type Cluster, createCluster, swarmResource } from "../testing/api-server-fixture.ts";
 import { healthyStatus, quickstart } from "../testing/swarm-status-fixture.ts";
@@ -23,6 +24,28 @@ describe.skipIf(!hasSoftHsm)(`a PKCS #11 token (${needsSoftHsm})`, () => {
   afterEach(async () => {
     await cluster[Symbol.asyncDispose]();
     device.close();
+  });
+
+  test("proves its key, and the proof reaches the proposal", async () => {
+    const status = healthyStatus({ governance: { threshold: 1, keys: keys.slice(1) } });
+    cluster.put(swarmResource, "quickstart", { ...quickstart(), status });
+    const chain = String(status["chainId"]);
+    const [change, proof] = [join(cluster.home.path, "change.yaml"), join(cluster.home.path, "first.proof")];
+    const prove = ["key", "prove", device.uri("council", "first"), "--chain", chain];
+    writeFileSync(proof, (await cluster.run(prove, { env: device.env })).out);
+    writeFileSync(change, JSON.stringify({ kind: "set-governance", threshold: 2, keys }));
+    const { out } = await cluster.run([
+      "governance",
+      "propose",
+      "quickstart",
+      "-f",
+      change,
+      "--proof",
+      proof,
+      "--export",
+    ]);
+    const { proofs } = JSON.parse(out).proposal.action;
+    expect(checkKeyProof(keys[0]!, proofs, { chain, time: Date.now() }, verifyEd25519)).toBe("");
   });
 
   test("shows its public key, and approves a proposal beside a key in a file", async () => {

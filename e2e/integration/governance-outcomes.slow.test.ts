@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { recordBound } from "../../testkit/bounds.ts";
-import { governorSeed, publicKeyOf, signChange } from "../../testkit/swarm/governance.ts";
+import { governorSeed, proveKeyFile, publicKeyOf, signChange } from "../../testkit/swarm/governance.ts";
 import { frankfurt } from "../../testkit/swarm/manifests.ts";
 import { startSwarm } from "../../testkit/swarm/swarm.ts";
 
@@ -19,7 +19,7 @@ async function timed<Result>(command: () => Promise<Result>): Promise<Result> {
 }
 
 test("a refused or superseded request shows its reason, and a granted one is never called so", async () => {
-  const genesis = { governance: { threshold: 2, keys } };
+  const genesis = { governance: { threshold: 2, keys, proofs: [proveKeyFile(secondSeed, "quickstart")] } };
   await using swarm = await startSwarm("quickstart", { genesis, gateway: { replicas: 0 } });
   const bic = frankfurt;
   writeFileSync(join(swarm.directory, "second.hex"), secondSeed);

@@ -12,6 +12,7 @@ import type { Bank } from "../../testkit/bank/bank.ts";
 import { scenario } from "../../testkit/scenario.ts";
 import { foundConsortium, type Site, useSites } from "../../testkit/sites.ts";
 import { accessFor } from "../../testkit/swarm/bank-access.ts";
+import { proveKeyFile, publicKeyOf } from "../../testkit/swarm/governance.ts";
 import { readManifest } from "../../testkit/swarm/manifests.ts";
 import { root } from "../../tools/image/bundle.ts";
 
@@ -54,12 +55,21 @@ async function launchSample(name: string): Promise<Site> {
   return site;
 }
 
+/** Replaces the governors' placeholders by keys with proofs. */
+function readTerms(sample: string): { accounts: { institution: string; currency: string }[] } {
+  const terms = readManifest(`${sample}/terms`);
+  const seeds: string[] | undefined = terms.governance.keys?.map(seedFor);
+  terms.governance.keys = seeds?.map(publicKeyOf);
+  terms.governance.proofs = seeds?.map((seed) => proveKeyFile(seed, terms.chainName));
+  return terms;
+}
+
 for (const [sample, directions] of Object.entries({ consortium: 12, production: 40 }))
   scenario(`manifests/${sample} settles and delivers in ${directions} directions`, async () => {
     const sites: Site[] = [];
     for (const file of readdirSync(join(root, "manifests", sample)))
       if (file !== "terms.yaml") sites.push(await launchSample(`${sample}/${file.replace(".yaml", "")}`));
-    const terms: { accounts: { institution: string; currency: string }[] } = readManifest(`${sample}/terms`);
+    const terms = readTerms(sample);
     await foundConsortium(sites, terms);
 
     const banks = sites.flatMap(({ view, bank }) => view.swarm.spec.genesis.institutions.map(({ bic }) => bank(bic)));

@@ -13,6 +13,7 @@ import { payEachOther } from "../../testkit/bank/all-directions.ts";
 import { lazy, scenario } from "../../testkit/scenario.ts";
 import { type Site, useSites, writeCard } from "../../testkit/sites.ts";
 import { takeCheckpoint } from "../../testkit/swarm/checkpoints.ts";
+import { proveKeyFile } from "../../testkit/swarm/governance.ts";
 import { deriveManifest, newYork, singapore } from "../../testkit/swarm/manifests.ts";
 import { eventually } from "../../testkit/wait.ts";
 
@@ -61,7 +62,8 @@ async function retire(site: Site, successor: string): Promise<void> {
 }
 
 const restoreSingleCluster = lazy(async () => {
-  const genesis = { accounts: termsFor([newYork]).accounts, governance: { keys: [keyOf("governor")] } };
+  const governance = { keys: [keyOf("governor")], proofs: [proveKeyFile(hash("sha256", "governor"), "lost")] };
+  const genesis = { accounts: termsFor([newYork]).accounts, governance };
   const single = { site: null, exposure: null, genesis, consensus: { checkpointInterval: 10 } };
   const lost = await apply("us", "lost", { ...single, checkpoints });
   await lost.ready();

@@ -14,6 +14,7 @@ consensus:
     # Every quorum has two regions of the EU anyway. Requiring one would pause settlement while its only seat restarts.
     requiredRegions: { us-east: 1, ap-south: 1 }
 # Any two of these keys together can create money, add banks and change who governs. Keep their private keys offline.
+# The keys are placeholders. Enter your own, and under `proofs` what `swarm key prove FILE --chain NAME` prints for each.
 governance:
   threshold: 2
   keys:

@@ -29,6 +29,8 @@ spec:
     governance:
       threshold: 1
       keys: [fd1724385aa0c75b64fb78cd602fa1d991fdebf76b13c58ed702eac835e9f618]
+      # With a key of your own, enter what `swarm key prove FILE --chain hub` prints.
+      proofs: [hub.fd1724385aa0c75b64fb78cd602fa1d991fdebf76b13c58ed702eac835e9f618.4102444800000.oo2Yi5O9YAXNzjz3tAiroAz57XxRhlPOT_RgIQJMKKx79tPL0iX2oAW39KmpD_xgl1s_3AfdSKHkvu6sl492Aw]
   gateway:
     replicas: 1
   archive:

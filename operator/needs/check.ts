@@ -7,6 +7,7 @@ import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { readSeed } from "../apply/read-key-secrets.ts";
 import type { ApiResponse } from "../kube/api-client.ts";
 import { arrayAt, type JsonRecord, pathOf, textAt } from "../kube/object-types-and-accessors.ts";
+import { checkFoundingGovernors } from "../sites/founding-governors.ts";
 import { type Need, titleOf } from "./list.ts";
 
 export interface Check {
@@ -104,8 +105,12 @@ function judgeKey(text: string, publicKey: string | undefined): "fits" | "invali
   return seed.publicKey === publicKey ? "fits" : "other";
 }
 
-/** Checks the public keys with which a chain would be founded. A placeholder among them could never be taken back. */
-export function checkGenesisKeys({ genesis, site, trialKeys, restoreFrom }: ValidatorSwarmSpec): readonly Check[] {
+/**
+ * Checks the public keys with which the chain of this name would be founded at `now` (ms since the Unix epoch). A
+ * placeholder among them, or a governor's key that cannot sign, could never be taken back.
+ */
+export function checkGenesisKeys(spec: ValidatorSwarmSpec, name: string, now: number): readonly Check[] {
+  const { genesis, site, trialKeys, restoreFrom } = spec;
   // A restored chain has the keys of its checkpoint.
   if (restoreFrom) return [];
   const keys = [
@@ -116,7 +121,12 @@ export function checkGenesisKeys({ genesis, site, trialKeys, restoreFrom }: Vali
   ];
   const unset = keys.filter(({ key }) => (key === undefined ? !trialKeys : isSampleKey(key)));
   const subject = "public keys in the spec";
-  if (unset.length === 0) return [{ subject, result: "ok", message: "None is a sample's placeholder.", remedy: "" }];
+  if (unset.length === 0) {
+    const unproven = checkFoundingGovernors(genesis.governance, name, now);
+    if (unproven === "") return [{ subject, result: "ok", message: "None is a sample's placeholder.", remedy: "" }];
+    const remedy = "`kubectl swarm key fill` on the manifest adds the missing proofs of the keys beside it.";
+    return [{ subject, result: "missing", message: unproven, remedy }];
+  }
   const message = `There is none, or only a sample's placeholder, for ${unset.map(({ holder }) => holder).join(", ")}.`;
   const remedy =
     "Enter the keys that their holders have made. `kubectl swarm key fill` on the manifest makes all but the owner's.";

@@ -42,7 +42,7 @@ test("the README's resource needs nothing but volumes, so it starts as printed",
     readFileSync(new URL("../../README.md", import.meta.url), "utf8"),
   )!;
   expect(needsOf(specOf(printed)).map(titleOf)).toEqual(["default StorageClass"]);
-  expect(checkGenesisKeys(specOf(printed))).toMatchObject([{ result: "ok" }]);
+  expect(checkGenesisKeys(specOf(printed), "trial", 0)).toMatchObject([{ result: "ok" }]);
 });
 
 test("certificates are needed where neither the operator nor cert-manager issues them", () => {
@@ -108,7 +108,7 @@ test("every public key of the samples for production is known as a placeholder",
   const samples = (["production", "consortium"] as const).map((name) => readSites(name));
   const text = [readSample("production"), ...samples.flatMap(({ terms, sites }) => [terms, ...sites.values()])].join();
   expect(text.match(/\b[0-9a-f]{64}\b/g)?.filter((key) => !isSampleKey(key))).toEqual([]);
-  expect(checkGenesisKeys(production)).toMatchObject([
+  expect(checkGenesisKeys(production, "production", 0)).toMatchObject([
     { result: "missing", message: expect.stringMatching(/governance key 3, QSWADEFFXXX, .*the delegate/) },
   ]);
 });

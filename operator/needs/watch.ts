@@ -63,7 +63,7 @@ export function createNeedsWatch({ api, clock, signal, issuesCertificates }: Wat
     const faults = await Promise.all(needs.map((need) => findFault(need, namespace, chain !== undefined)));
     const ofSpec = chain
       ? []
-      : [...checkGenesisKeys(planned.spec), ...checkAuthorities(planned.spec, clock.wall())].filter(
+      : [...checkGenesisKeys(planned.spec, name, clock.wall()), ...checkAuthorities(planned.spec, clock.wall())].filter(
           ({ result }) => result !== "ok",
         );
     return toFindings(name, [...faults.flat(), ...ofSpec]);

@@ -32,6 +32,7 @@ import { volumeObject } from "./volume.ts";
 /** Fields whose effect no object shows, each with the place that covers it. */
 const elsewhere: Readonly<Record<string, string>> = {
   "genesis.institutions[].name": "For people.",
+  "genesis.governance.proofs": "cli/governance/fill-keys.test.ts: they are checked, and are in no genesis.",
   "canary.description": "For people.",
   "canary.overrides.logLevel": "e2e/faults/rollouts/canary.e2e.ts",
   autoscaling: "operator/api/testing/invalid-field-combinations.ts: it bounds `replicas`.",

@@ -6,6 +6,7 @@ import { genesisAnchor } from "../../protocol/ledger/proofs/validator-set-handov
 import { initialChainState } from "../../protocol/ledger/state/chain-state.ts";
 import { chainId, parseGenesis } from "../../protocol/ledger/state/genesis.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { keyProofOf } from "../../protocol/ledger/testing/chain.ts";
 import { withEdits } from "../api/testing/invalid-specs.ts";
 import { readSample } from "../api/testing/samples.ts";
 import { buildCard, signCard, type UnsignedCard } from "./card.ts";
@@ -39,6 +40,18 @@ describe("founding", () => {
       [cards[1]!, "two cards of site new-york"],
     ] as const)
       expect(foundFromCards(terms, cards.with(0, card), now)).toEqual(refused(reason));
+  });
+
+  test("refuses a governor who has signed neither a card nor a proof for this chain", () => {
+    const neutral = signerOf("central bank");
+    const keys = [frankfurt.site.owner, keyOf("central bank")];
+    const provenFor = (...chains: string[]) => {
+      const proofs = chains.map((chain) => keyProofOf(chain, keyOf("central bank"), neutral.sign));
+      return foundFromCards({ ...terms, governance: { threshold: 1, keys, proofs } }, cards, now);
+    };
+    expect(provenFor()).toEqual(refused("swarm key prove FILE --chain consortium"));
+    expect(provenFor("staging")).toEqual(refused("a proof for another chain"));
+    expect(provenFor("consortium").kind).toBe("ok");
   });
 
   test("refuses a site that could stop the chain alone, unless the terms accept that", () => {

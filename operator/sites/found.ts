@@ -20,6 +20,7 @@ import { mergeFirstControls } from "../first-controls.ts";
 import { convertAccount, type Invalid, invalid } from "../genesis-document.ts";
 import { faultPower, powerOf, regionPowers } from "../plan/placement.ts";
 import { buildCard, type CardInput, cardLifetimeMs, type UnsignedCard } from "./card.ts";
+import { checkFoundingGovernors } from "./founding-governors.ts";
 import { type Terms, termsOf } from "./terms.ts";
 
 export type GenesisResult =
@@ -42,12 +43,18 @@ export function foundFromCards(
     if (fault !== "") return invalid(`A card is not valid: ${fault}.`);
     if (startOf(card) > now) return invalid(`The card of ${card.content.site.name} is dated in the future.`);
   }
-  return found(
+  const made = found(
     terms,
     cards.map(({ content }) => content),
     Math.max(...cards.map(startOf)),
     restored,
   );
+  // A restored chain keeps the governors of its checkpoint.
+  if (made.kind !== "ok" || restored) return made;
+  const owners = cards.map(({ content }) => content.site.owner);
+  const governors = { ...made.genesis.governance, proofs: terms.governance.proofs };
+  const unproven = checkFoundingGovernors(governors, terms.chainName, now, owners);
+  return unproven === "" ? made : invalid(unproven);
 }
 
 /** Builds the genesis of a single cluster. `time`: start of the chain, ms since the Unix epoch. */

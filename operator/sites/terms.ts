@@ -13,7 +13,7 @@ import { issueToProblems } from "../api/validation-errors.ts";
 import { type Invalid, invalid } from "../genesis-document.ts";
 import { chainRolesOf } from "../plan/roles.ts";
 
-const { threshold, keys } = genesis.shape.governance.unwrap().shape;
+const { threshold, keys, proofs } = genesis.shape.governance.unwrap().shape;
 
 const termsSchema = z.strictObject({
   chainName: site.shape.chainName,
@@ -22,7 +22,9 @@ const termsSchema = z.strictObject({
   /** The capacity from which the banks' shares follow. Every site must be sized for it. */
   paymentsPerDay: spec.shape.capacity.unwrap().shape.paymentsPerDay,
   /** Default: the sites' owners, and two thirds of them. */
-  governance: z.strictObject({ threshold: threshold.unwrap().optional(), keys: keys.unwrap().optional() }).prefault({}),
+  governance: z
+    .strictObject({ threshold: threshold.unwrap().optional(), keys: keys.unwrap().optional(), proofs })
+    .prefault({}),
   surviveRegionLoss: z.boolean().default(false),
   surviveSiteLoss: z.boolean().default(true),
   requireNeutralKey: z.boolean().default(true),

@@ -7,6 +7,7 @@ import { extensionRules } from "./extension-rules.ts";
 import { applyGovernanceAction } from "./governance/action-handlers.ts";
 import { refuse } from "./governance/action-result.ts";
 import type { GovernanceRules } from "./governance/execution.ts";
+import { checkGovernorsAfter } from "./governance/governors.ts";
 import { completeSetChange } from "./governance/set-change-rules.ts";
 import { transferEntries } from "./payments/bundle-execution.ts";
 import type { PaymentRules } from "./payments/message-execution.ts";
@@ -36,7 +37,10 @@ const govern: Rules["govern"] = (state, accounts, action, before, crypto, block)
   const isUnchanged = (["institutions", "governance", ...sectionNames] as const).every(
     (part) => result.state[part] === state[part],
   );
-  const fault = isUnchanged ? "" : checkSecondKeys(result.state, block.time);
+  const fault = isUnchanged
+    ? ""
+    : checkSecondKeys(result.state, block.time) ||
+      checkGovernorsAfter(state, result.state, action, crypto.verifySignature, block);
   if (fault !== "") return refuse(fault);
   const unsuited = extensionRules.checkResult(state, result.state, accounts, action, block.time);
   if (unsuited !== "") return refuse(unsuited);

@@ -24,6 +24,7 @@ import { type Bank, openBank } from "../bank/bank.ts";
 import { waitForCondition } from "../wait.ts";
 import { accessFor, issueToBank, testBanks } from "./bank-access.ts";
 import { afterCurrentTest, createSwarmDirectory } from "./directory.ts";
+import { addGovernorsProof } from "./governance.ts";
 import { deriveManifest } from "./manifests.ts";
 import { type Objects, objectsOf } from "./objects.ts";
 import { dataFolderOf, Gateway, Pod, type PodHost, Validator } from "./pods.ts";
@@ -137,6 +138,7 @@ export async function launchSwarm(
   options: SwarmOptions = {},
 ): Promise<Swarm> {
   const document = deriveManifest(manifest, spec);
+  addGovernorsProof(document.metadata.name, document.spec.genesis?.governance);
   for (const bank of document.spec.genesis?.institutions ?? []) {
     const people = options.people?.[bank.bic];
     if (people || (options.ownCertificates && !bank.access)) bank.access = accessFor(`CN=${bank.bic}`, people);

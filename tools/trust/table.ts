@@ -322,7 +322,7 @@ export const fields: readonly FieldRow[] = [
       "genesis.accounts[].{institution,currency,name,iban,confirmInstant,queue,funding,balance,debitCap,perPaymentLimit,perDayLimit}",
       "genesis.controls.{delaySeconds,retentionDays,personalDataDays}",
       "genesis.delegate.{key,decides,limits[].{currency,payment,day}}",
-      "genesis.{governance.{threshold,keys},keyApproval.owner,expiryWindowSeconds,duplicateWindowDays}",
+      "genesis.{governance.{threshold,keys,proofs},keyApproval.owner,expiryWindowSeconds,duplicateWindowDays}",
     ],
     guards: ["fixed"],
     can: "Choose a new chain's banks, money, access and controls. Later they need the bank's or governance's signature.",

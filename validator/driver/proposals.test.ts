@@ -6,7 +6,7 @@ import { genesisAnchor } from "../../protocol/ledger/proofs/validator-set-handov
 import type { ActionDocument } from "../../protocol/ledger/state/governance/action.ts";
 import { buildProposalTransaction } from "../../protocol/ledger/state/governance/transaction.ts";
 import { chainReportMessage } from "../rpc/services/to-proto.ts";
-import { keyNamed, separateSites } from "./testing/named-keys.ts";
+import { keyNamed, newGovernors, separateSites } from "./testing/named-keys.ts";
 import { signerNamed } from "./testing/payment-messages.ts";
 import { startSwarm } from "./testing/swarm.ts";
 import { allSettled, submitUntilAccepted } from "./testing/swarm-helpers.ts";
@@ -32,8 +32,9 @@ test("three banks expel the fourth, each through its own validator; payments and
   const rest = [2, 0, 1];
   const untilEpoch = (epoch: number) =>
     swarm.until(() => rest.every((node) => swarm.status(node).epoch === epoch), 20_000);
-  const keys = [0, 1, 2, 3].map((n) => keyNamed(`owner ${n}`));
-  const replace = swarm.governance(0, { kind: "set-governance", threshold: 3, keys, withUnprovenKeys: true });
+  const owners = [0, 1, 2, 3].map((n) => `owner ${n}`);
+  const keys = owners.map(keyNamed);
+  const replace = swarm.governance(0, newGovernors(chainId, 3, owners));
   await swarm.driver(0).services.submitGovernance(replace.bytes);
   await untilEpoch(1);
   swarm.crash(3);

@@ -82,7 +82,7 @@ function pursue({ swarm, tip, keys, dice, log, running }: CouncilOptions, motion
     // Passing days may end a proposal, and so does a change of the governors.
     if (proposal.expiresAt <= tip.time || checkNotEnded(tip.state, proposalId(chainId, proposal)) !== "")
       proposal = { ...proposal, expiresAt: tip.time + lifetimeMs };
-    const signers = governance.keys.slice(0, governance.threshold).map(keys.holderOf);
+    const signers = governance.keys.filter(keys.holds).slice(0, governance.threshold).map(keys.holderOf);
     if (!signsApart) return [buildProposalTransaction(chainId, "governance", proposal, signers)];
     const approved = findOpen(governance, proposalId(chainId, proposal))?.approvals.map(({ key }) => key);
     return signers

@@ -46,6 +46,8 @@ export type NamedSigner = Ed25519Signer & { readonly key: string };
 export interface Keyring {
   /** Returns the same signer for the same name. */
   named(name: string): NamedSigner;
+  /** Returns whether the public key came from `named`. */
+  holds(key: string): boolean;
   /** Returns the signer of a public key. Throws unless it came from `named`. */
   holderOf(key: string | undefined): NamedSigner;
 }
@@ -61,6 +63,7 @@ export function createKeyring(withSecondKeys: boolean): Keyring {
       signers.set(name, made);
       return made;
     },
+    holds: (key) => signers.values().some((each) => each.key === key),
     holderOf(key) {
       const holder = signers.values().find((each) => each.key === key);
       if (!holder) throw new Error(`nobody holds the key ${key}`);

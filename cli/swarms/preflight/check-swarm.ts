@@ -86,7 +86,11 @@ async function checkGenesis(cluster: ClusterAccess, name: string, spec: Validato
   // The operator adds no trial client to a Secret that exists.
   const hasTrialClient =
     found !== undefined && (found.kind !== "got" || textAt(found.object["data"], trialClientFiles.cert) !== "");
-  return [...checkGenesisKeys(spec), ...checkAuthorities(spec, Date.now()), ...checkCallers(spec, hasTrialClient)];
+  return [
+    ...checkGenesisKeys(spec, name, Date.now()),
+    ...checkAuthorities(spec, Date.now()),
+    ...checkCallers(spec, hasTrialClient),
+  ];
 }
 
 /**

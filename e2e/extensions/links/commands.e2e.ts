@@ -6,7 +6,7 @@ import { shortId } from "../../../protocol/ledger/state/governance/transaction.t
 import { scenario } from "../../../testkit/scenario.ts";
 import { startShards } from "../../../testkit/shards.ts";
 import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
-import { governorSeed, publicKeyOf } from "../../../testkit/swarm/governance.ts";
+import { governorSeed, proveKeyFile, publicKeyOf } from "../../../testkit/swarm/governance.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
@@ -64,7 +64,7 @@ scenario("a restored hub is renewed and audited, and a move waits for a second g
 
   await swarms.govern("hub", {
     kind: "set-governance",
-    withUnprovenKeys: true,
+    proofs: [proveKeyFile(secondSeed, swarms.chain("hub").status()!.chainId!)],
     threshold: 2,
     keys: [governorSeed, secondSeed].map(publicKeyOf),
   });

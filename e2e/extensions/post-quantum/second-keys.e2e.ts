@@ -19,7 +19,7 @@ import { maxGovernanceKeys } from "../../../protocol/ledger/state/genesis.ts";
 import { buildInstitutionTransaction } from "../../../protocol/ledger/state/governance/transaction.ts";
 import { scenario, useSwarm } from "../../../testkit/scenario.ts";
 import { isLong } from "../../../testkit/size.ts";
-import { signChange } from "../../../testkit/swarm/governance.ts";
+import { proveKeyFile, signChange } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, singapore, stockholm } from "../../../testkit/swarm/manifests.ts";
 import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
@@ -27,9 +27,10 @@ import { eventually } from "../../../testkit/wait.ts";
 /** The key files of the largest governance set, all of which has to sign. */
 const governorKeys = Array.from({ length: maxGovernanceKeys }, () => generateKeyFile());
 const keys = governorKeys.map((text) => toHex(keyFileSigner(text).publicKey));
+const proofs = governorKeys.map((text) => proveKeyFile(text, "quickstart"));
 const shared = useSwarm(
   "quickstart",
-  { genesis: { governance: { threshold: keys.length, keys } } },
+  { genesis: { governance: { threshold: keys.length, keys, proofs } } },
   { prepare: (cluster) => createSecondKeys(cluster, "quickstart", [frankfurt, singapore, stockholm]) },
 );
 let swarm: Swarm;

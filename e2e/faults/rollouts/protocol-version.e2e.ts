@@ -8,6 +8,7 @@ import { buildReleaseImage, laterRelease, release } from "../../../testkit/relea
 import { scenario, useLogDirectory } from "../../../testkit/scenario.ts";
 import { waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
 import { commandLine } from "../../../testkit/swarm/command-line.ts";
+import { proveKeyFile } from "../../../testkit/swarm/governance.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
 import { type Swarm, startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
@@ -26,9 +27,13 @@ async function replaceGovernors(swarm: Swarm): Promise<void> {
   const people = ["ada", "ben", "cy"];
   for (const person of ["founder", ...people]) save(`${person}.hex`, seedOf(person));
   save("operator.hex", (await swarm.seeds()).get("")!);
-  save("governors.yaml", { kind: "set-governance", threshold: 2, keys: people.map(keyOf), withUnprovenKeys: true });
+  save("governors.yaml", { kind: "set-governance", threshold: 2, keys: people.map(keyOf) });
+  for (const person of people)
+    await run(`swarm key prove ${person}.hex --chain ${swarm.status()?.chainId} > ${person}.proof`);
   save("fund.yaml", { kind: "fund", institution: frankfurt, currency: "EUR", amount: "1.00", reference: "T2-1" });
-  await run("swarm governance propose quickstart -f governors.yaml --sign founder.hex");
+  await run(
+    "swarm governance propose quickstart -f governors.yaml --proof ada.proof ben.proof cy.proof --sign founder.hex",
+  );
   await expect(run("swarm governance propose quickstart -f fund.yaml --sign operator.hex")).rejects.toThrow();
   await run("swarm governance propose quickstart -f fund.yaml --sign ada.hex ben.hex");
 }
@@ -36,7 +41,7 @@ async function replaceGovernors(swarm: Swarm): Promise<void> {
 scenario("adjacent releases replace each other, then protocol version 2 gets new governors and a seat", async () => {
   const later = await buildReleaseImage(laterRelease, directory);
   const current = await buildReleaseImage(release, directory);
-  const genesis = { governance: { keys: [keyOf("founder")] } };
+  const genesis = { governance: { keys: [keyOf("founder")], proofs: [proveKeyFile(seedOf("founder"), "quickstart")] } };
   await using swarm = await startSwarm("quickstart", { ...validatorsOnly, image: later.image, genesis }, { directory });
   async function change(spec: Record<string, unknown>): Promise<void> {
     await swarm.patchSpec(spec);

@@ -48,6 +48,7 @@ const written = withEdits(quickstart, {
   "spec.genesis.controls": { delaySeconds: 60, retentionDays: 3_000, personalDataDays: 2_000 },
   "spec.genesis.delegate": { key: "ab".repeat(32), limits: [{ currency: "EUR", payment: "1", day: "2" }] },
   "spec.genesis.governance.keys": ["ab".repeat(32)],
+  "spec.genesis.governance.proofs": ["proof"],
   "spec.authority": { keySecretName: "key" },
   "spec.genesis.keyApproval": { owner: site.owner },
   "spec.site": site,

@@ -108,7 +108,7 @@ export function applyGovernanceAction(
     case "require-second-keys":
       return grant({ ...state, governance: { ...state.governance, secondKeysRequired: action.required || undefined } });
     case "set-governance":
-      return setGovernors(state, action);
+      return grant({ ...state, governance: { ...state.governance, threshold: action.threshold, keys: action.keys } });
     case "cancel-proposal":
       return cancelProposal(state, action, now.time);
     case "withdraw-approval":
@@ -121,17 +121,6 @@ function setParameters(state: ChainState, action: ActionOf<"set-parameters">): A
   if (parsed.success) return grant({ ...state, set: { ...state.set, parameters: parsed.data } });
   const issues = parsed.error.issues.map(({ path, message }) => `${path.join(".")} ${message}`);
   return refuse(`parameters: ${issues.join("; ")}`);
-}
-
-function setGovernors(state: ChainState, action: ActionOf<"set-governance">): ActionResult {
-  const { threshold, keys, withUnprovenKeys } = action;
-  if (threshold > keys.length) return refuse("the threshold is above the number of keys");
-  if (new Set(keys).size !== keys.length) return refuse("a key is named twice");
-  // Not the decision's signers: a stolen key could then void its own removal by approving it.
-  const kept = keys.filter((key) => state.governance.keys.includes(key)).length;
-  if (kept < threshold && !withUnprovenKeys)
-    return refuse(`it keeps ${kept} of the present keys and needs ${threshold}; only withUnprovenKeys overrides this`);
-  return grant({ ...state, governance: { ...state.governance, threshold, keys } });
 }
 
 /** An institution that is already on the chain keeps its key, whatever the card says. */

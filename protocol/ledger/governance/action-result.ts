@@ -20,6 +20,8 @@ export interface ActionContext {
   readonly authority: Authority;
   /** True on a chain that continues another one's checkpoint. */
   readonly isRestored?: boolean | undefined;
+  /** True for a restore's correction. The governors that it adds prove their keys by signing the recovery statement. */
+  readonly isCorrection?: boolean | undefined;
   /** Present if a site asks. */
   readonly role?: SiteRole | undefined;
 }

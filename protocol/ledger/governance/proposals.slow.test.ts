@@ -6,7 +6,7 @@ import type { ActionDocument } from "../state/governance/action.ts";
 import { governorsDigest, maxDecisions } from "../state/governance/state.ts";
 import { buildProposalTransaction, buildWithdrawal, proposalId, shortId } from "../state/governance/transaction.ts";
 import { ledgerOptionsOf } from "../testing/chain.ts";
-import { cardOf, foundConsortium, keyOf, signerOf } from "../testing/consortium.ts";
+import { cardOf, foundConsortium, keyOf, proofsOf, signerOf } from "../testing/consortium.ts";
 import { agent, hpkeKey, memberTerms } from "../testing/netting.ts";
 import { decidedReason, dueDecisions } from "./proposals.ts";
 import { maxWithdrawalsPerKey } from "./undo.ts";
@@ -96,12 +96,14 @@ test("fewer keys than the threshold execute nothing and end no epoch", () => {
   expect(invalid.map((each) => ledger.isAdmissibleInBlock(each))).toEqual(invalid.map(() => false));
 });
 
+const proofs = proofsOf(foundConsortium().chain.chainId, "g");
+
 test.each<ActionDocument>([
-  { kind: "set-governance", threshold: 3, keys: [..."gcba"].map(keyOf) },
+  { kind: "set-governance", threshold: 3, keys: [..."gcba"].map(keyOf), proofs },
   { kind: "set-governance", threshold: 2, keys: [..."abcd"].map(keyOf) },
   { kind: "expel-site", site: "d" },
   { kind: "admit-site", card: cardOf("e"), threshold: 3 },
-  { kind: "change-site", site: "d", owner: keyOf("g") },
+  { kind: "change-site", site: "d", owner: keyOf("g"), proofs },
 ])("a change of the governors ends open proposals for good: $kind", (change) => {
   const { run, approval, decision, ledger, restart } = setUp();
   expect([run(approval("ab", fund(1))), run(decision("abc", change))]).toEqual(["", ""]);
@@ -110,15 +112,6 @@ test.each<ActionDocument>([
   for (const replay of [approval("ab", fund(1)), decision("abc", fund(1))])
     expect([restart().admissionStatus(replay), run(replay)]).toEqual([{ kind: "void", reason }, reason]);
   expect(run(decision("abc", fund(1), 61))).toBe("");
-});
-
-test("governors whose threshold needs new keys take over only if the proposal says so", () => {
-  const { run, decision, ledger } = setUp();
-  const change = { kind: "set-governance" as const, threshold: 3, keys: [..."abgh"].map(keyOf) };
-  expect(run(decision("abc", change))).toContain("keeps 2 of the present keys and needs 3");
-  expect(ledger.state.governance.keys).toEqual([..."abcd"].map(keyOf));
-  expect(run(decision("abc", { ...change, withUnprovenKeys: true }))).toBe("");
-  expect(ledger.state.governance.keys).toEqual(change.keys);
 });
 
 test("signatures that never reached the chain do not meet a lower threshold later", () => {

@@ -219,7 +219,7 @@ export function checkLinkedResult(
   return (
     checkAdditions(state, next, accounts, opened) ||
     checkDirectory(state, next, opened) ||
-    (action.kind === "set-governance" && !action.withSilentShards ? checkShardsHear(state, action.keys, time) : "")
+    ("withSilentShards" in action && action.withSilentShards ? "" : checkShardsHear(state, next.governance.keys, time))
   );
 }
 

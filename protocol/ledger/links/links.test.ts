@@ -21,6 +21,7 @@ import { closingDailyAt } from "../testing/calendars.ts";
 import {
   acceptingCrypto,
   bundle,
+  keyProofOf,
   message,
   newReference,
   type PaymentFields,
@@ -326,7 +327,7 @@ describe("governance", () => {
       { kind: "relimit", ...euro(0), perPaymentLimit: 10 },
       { kind: "set-calendar", currency: "EUR", calendar },
       { kind: "set-duplicate-window", days: 9 },
-      { kind: "set-governance", threshold: 1, keys },
+      { kind: "set-governance", threshold: 1, keys, proofs: [keyProofOf(linked.chain("hub").chainId, keys[1]!)] },
     ];
     for (const action of actions) expect(linked.govern("hub", action)).toBe("");
     for (const action of actions) expect(linked.govern("p", action)).toMatch(/governed at the hub/);

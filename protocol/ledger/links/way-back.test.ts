@@ -7,7 +7,7 @@ import { dayMs } from "../state/remembered-ids/duplicate-window.ts";
 import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import { sharedCapacity } from "../state/shares/allocation.ts";
 import { closingDailyAt } from "../testing/calendars.ts";
-import { acceptingCrypto, governor, message } from "../testing/chain.ts";
+import { acceptingCrypto, governor, keyProofOf, message } from "../testing/chain.ts";
 import { cardOf, keyOf, seatOf } from "../testing/consortium.ts";
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
 import { stepMove } from "../testing/linked-payments.ts";
@@ -292,9 +292,6 @@ describe("retirement", () => {
 });
 
 describe("other actions", () => {
-  const governors = (...keys: string[]) =>
-    ({ kind: "set-governance", threshold: 1, keys, withUnprovenKeys: true }) as const;
-
   test("a chain that was linked under a wrong name can be linked under its own", () => {
     const linked = start();
     const action = linked.create("r");
@@ -348,6 +345,10 @@ describe("other actions", () => {
 
   test("governors are removed while a shard is out of reach only if they say so", () => {
     const linked = start();
+    const governors = (...keys: string[]) => {
+      const proofs = keys.map((key) => keyProofOf(linked.chain("hub").chainId, key));
+      return { kind: "set-governance", threshold: 1, keys, proofs } as const;
+    };
     linked.now += 3_600_000;
     linked.relay("p", "hub");
     expect(atHub(linked, governors(keyOf("new")), governors(governor.key, keyOf("a")))).toEqual([
@@ -357,6 +358,23 @@ describe("other actions", () => {
     expect(linked.govern("hub", { ...governors(governor.key, keyOf("b")), withSilentShards: true })).toBe("");
     linked.relay("q", "hub");
     expect(linked.govern("hub", governors(governor.key))).toBe("");
+  });
+
+  test("nor does a site's owner leave the governors unasked while a shard is out of reach", () => {
+    const linked = start();
+    const seats = [seatOf("e", 0, 1)];
+    const site = { ...cardOf("e", seats).content.site, institutions: [] };
+    const card = cardOf("e", seats, { site, institutions: [] });
+    expect(linked.govern("hub", { kind: "admit-site", card, threshold: 1 })).toBe("");
+    linked.now += 3_600_000;
+    const proofs = [keyProofOf(linked.chain("hub").chainId, keyOf("next"))];
+    for (const action of [
+      { kind: "change-site", site: "e", owner: keyOf("next"), proofs },
+      { kind: "expel-site", site: "e", withoutLiveQuorum: true },
+    ] satisfies ActionDocument[]) {
+      expect(linked.govern("hub", action)).toMatch(/^p is out of reach/);
+      expect(linked.govern("hub", { ...action, withSilentShards: true })).toBe("");
+    }
   });
 
   test.each([0, 1])("a shard that admits a site in a block with %i packets gets the hub's governors back", (count) => {

@@ -50,10 +50,8 @@ export function parseCorrections(documents: RestorePoint["corrections"] = []): r
     const isCorrectable = correctable.includes(action.kind) || extensionRowOf(action)?.isCorrectable;
     const excluded = isCorrectable ? excludedFields.find((field) => field in action) : action.kind;
     if (excluded) return `correction ${i + 1}: a restore cannot carry ${excluded}`;
-    // The corrected set proves its keys by signing the genesis, and no shard can have been heard yet.
-    actions.push(
-      action.kind === "set-governance" ? { ...action, withUnprovenKeys: true, withSilentShards: true } : action,
-    );
+    // No shard can have been heard yet.
+    actions.push(action.kind === "set-governance" ? { ...action, withSilentShards: true } : action);
   }
   return actions;
 }
@@ -77,7 +75,7 @@ export function applyCorrections(content: SnapshotContent, genesis: Genesis, boo
   if (!rules || !actions.every(rules.knows)) return "the corrections need another protocol version";
   const { accounts, table } = openTables(content);
   const { height, time } = content;
-  const context = { chainName: genesis.chainName, height, time, authority: "governance" } as const;
+  const context = { chainName: genesis.chainName, height, time, authority: "governance", isCorrection: true } as const;
   for (const [i, action] of actions.entries()) {
     const result = rules.govern(state, accounts, action, state.set, noSignatures, context);
     if (result.kind === "refused")

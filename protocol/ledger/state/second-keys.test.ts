@@ -92,7 +92,7 @@ test("requiring second keys locks out no signer, and keeps out keys without one"
   expect([decide({ kind: "suspend-institution", bic }), decide({ kind: "require-second-keys" })]).toEqual(["", ""]);
   chain.reopen();
   expect(decide({ kind: "resume-institution", bic })).toContain(`${bic} has none`);
-  const weakGovernors = { threshold: 1, keys: [classical.key], withUnprovenKeys: true };
+  const weakGovernors = { threshold: 1, keys: [classical.key] };
   expect(decide({ kind: "set-governance", ...weakGovernors })).toContain("has none");
   expect(decide({ kind: "require-second-keys", required: false })).toBe("");
   expect(decide({ kind: "resume-institution", bic })).toBe("");

@@ -11,7 +11,7 @@ import type { ControlName } from "../state/institutions/controls.ts";
 import { secondReferences } from "../state/institutions/second-reference.ts";
 import { maxLinkedParties } from "../state/links/state.ts";
 import { dayMs } from "../state/remembered-ids/duplicate-window.ts";
-import { governor } from "./chain.ts";
+import { governor, keyProofOf } from "./chain.ts";
 import { cardOf, keyOf, seatOf } from "./consortium.ts";
 import { bicOf, type LinkedChains } from "./linked-chains.ts";
 import { memberNamed } from "./signed-chain.ts";
@@ -222,8 +222,12 @@ const fieldsOf: Readonly<Record<Action["kind"], Fields>> = {
 function draftsOf(kind: string, fields: Fields): fc.Arbitrary<Draft> {
   return fc.record(fields).map((values) => {
     const document = JSON.parse(JSON.stringify({ kind, ...values }));
-    const draft: Draft = (linked) =>
-      kind === "set-link" ? { ...document, peer: linked.peer(document.name) } : document;
+    const draft: Draft = (linked) => {
+      if (kind === "set-link") return { ...document, peer: linked.peer(document.name) };
+      if (kind !== "set-governance" && kind !== "change-site") return document;
+      const keys: string[] = [document.keys ?? document.owner ?? []].flat();
+      return { ...document, proofs: keys.map((each) => keyProofOf(linked.chain("hub").chainId, each)) };
+    };
     return Object.assign(draft, { [fc.toStringMethod]: () => JSON.stringify(document).slice(0, 2_000) });
   });
 }

@@ -29,6 +29,7 @@ import { type RuleBook, ruleBook } from "../rules-by-version.ts";
 import { decodeSnapshot } from "../snapshot-codec.ts";
 import { type Genesis, type GenesisDocument, parseGenesis } from "../state/genesis.ts";
 import type { ActionDocument } from "../state/governance/action.ts";
+import { proveKey } from "../state/governance/key-proof.ts";
 import { buildProposalTransaction, type Signer } from "../state/governance/transaction.ts";
 import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import type { RememberedIds } from "../state/remembered-ids/store.ts";
@@ -90,6 +91,10 @@ export const acceptingCrypto = {
 
 /** Signs as the first governance key, for a ledger with `acceptingCrypto`. */
 export const governor = { key: seed(99, 32), sign: () => new Uint8Array(64) };
+
+/** Returns the key's proof for a chain's id or name, valid until the year 2100. By default only `acceptingCrypto` takes it. */
+export const keyProofOf = (chain: string, key: string, sign: Signer["sign"] = governor.sign): string =>
+  proveKey({ chain, key, expiresAt: Date.UTC(2100, 0) }, sign);
 
 let lastReference = 0;
 /** Returns a reference for `fund` or `withdraw` that this process has not used. */

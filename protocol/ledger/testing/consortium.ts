@@ -9,7 +9,7 @@ import { type Card, cardBytes, cardContentSchema } from "../state/governance/sit
 import { buildSiteTransaction } from "../state/governance/transaction.ts";
 import { provePeerKey } from "../state/membership/peer-proof.ts";
 import { powerIn, regionsOf, seatsOfSite } from "../state/membership/site.ts";
-import { acceptingCrypto, decisionOf, testChain, testGenesis } from "./chain.ts";
+import { acceptingCrypto, decisionOf, keyProofOf, testChain, testGenesis } from "./chain.ts";
 import { inSites } from "./sites.ts";
 
 export const keyOf = (name: string): string => bytesToHex(sha256(utf8ToBytes(name)));
@@ -18,6 +18,10 @@ export const signerOf = (name: string) => ({
   sign: (bytes: Uint8Array) => concat(hexToBytes(keyOf(name)), bytes),
 });
 const verify = (key: Uint8Array, bytes: Uint8Array, signature: Uint8Array) => bytesEqual(concat(key, bytes), signature);
+
+/** Returns the proofs with which the keys with these names become governors of the chain. */
+export const proofsOf = (chain: string, names: string) =>
+  [...names].map((name) => keyProofOf(chain, keyOf(name), signerOf(name).sign));
 
 export const validatorKeys = (name: string) => ({
   blsKey: keyOf(name).padEnd(96, "0"),

@@ -6,6 +6,7 @@
 import { verifySignature } from "../../../lib/keys/hybrid.ts";
 import { parseRecovery } from "../../../protocol/checkpoint/recovery-statement.ts";
 import { digest, height as toHeight } from "../../../protocol/consensus/types.ts";
+import { checkGovernors } from "../../../protocol/ledger/governance/governors.ts";
 import {
   checkRecoveryStatement,
   type Recovery,
@@ -48,8 +49,15 @@ function signedFirstState(chain: Chain, content: SnapshotContent, recovery: Reco
   if (fault !== "") return refused(fault);
   const first = restoredState(content, chain.genesis, chain.chainId, chain.rules);
   if (first.kind === "refused" || content.state.governance.keys.length === 0) return first;
-  const missing = checkRecoveryStatement(recovery, chain.chainId, first.content.state.governance, verifySignature);
-  return missing === "" ? first : refused(`${missing} after the corrections`);
+  const corrected = first.content.state.governance;
+  const missing = checkRecoveryStatement(recovery, chain.chainId, corrected, verifySignature);
+  if (missing !== "") return refused(`${missing} after the corrections`);
+  const unproven = checkGovernors(content.state.governance, corrected, (key) =>
+    checkRecoveryStatement(recovery, chain.chainId, { keys: [key], threshold: 1 }, verifySignature) === ""
+      ? ""
+      : `the governance key ${key}, which the corrections add, has not signed the recovery statement`,
+  );
+  return unproven === "" ? first : refused(unproven);
 }
 
 export function createStateReceiver(chain: Chain, statement: RestorePoint, store: Store): StateReceiver {

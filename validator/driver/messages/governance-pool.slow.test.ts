@@ -1,4 +1,3 @@
-import { bytesToHex } from "@noble/hashes/utils.js";
 import { expect, test } from "vitest";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { encodeGossip } from "../../../protocol/codec/gossip.ts";
@@ -6,7 +5,7 @@ import { buildInstitutionTransaction } from "../../../protocol/ledger/state/gove
 import { epochEnding } from "../../simulator/strategies/epoch-change-replay.ts";
 import { createByzantineSwarm } from "../testing/byzantine.ts";
 import { buildKeyRotation, evidenceAgainst, seatRotation } from "../testing/governance-transactions.ts";
-import { asOwner, newOperator, separateSites } from "../testing/named-keys.ts";
+import { asOwner, newGovernors, newOperator, separateSites } from "../testing/named-keys.ts";
 import { seeded } from "../testing/payment-messages.ts";
 import { type Swarm, startSwarm } from "../testing/swarm.ts";
 import { allMembers, allSettled, submitUntilAccepted, submitUntilSettled } from "../testing/swarm-helpers.ts";
@@ -34,8 +33,7 @@ async function untilEachHasLed(swarm: Swarm, nodes: readonly number[] = allMembe
 
 test("a pending transaction of a replaced governance set is void, and blocks no leader", async () => {
   const swarm = await startSwarm({ seed: 41, parameters });
-  const keys = [bytesToHex(ed25519Signer(new Uint8Array(32).fill(7)).publicKey)];
-  const replace = swarm.governance(0, { kind: "set-governance", threshold: 1, keys, withUnprovenKeys: true });
+  const replace = swarm.governance(0, newGovernors(swarm.chain.chainId, 1, ["successor"]));
   const fund = swarm.governance(1, {
     kind: "fund",
     institution: "QSWADEFFXXX",

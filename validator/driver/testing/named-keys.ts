@@ -6,9 +6,18 @@ import {
   buildInstitutionTransaction,
   buildSiteTransaction,
 } from "../../../protocol/ledger/state/governance/transaction.ts";
+import { keyProofOf } from "../../../protocol/ledger/testing/chain.ts";
 import { signerNamed } from "./payment-messages.ts";
 
 export const keyNamed = (name: string): string => bytesToHex(signerNamed(name).publicKey);
+
+/** Returns the action after which the keys with these names govern. */
+export const newGovernors = (chainId: Digest, threshold: number, names: readonly string[]): ActionDocument => ({
+  kind: "set-governance",
+  threshold,
+  keys: names.map(keyNamed),
+  proofs: names.map((name) => keyProofOf(chainId, keyNamed(name), signerNamed(name).sign)),
+});
 
 /** Values for `SwarmOptions.sites`: seat n is "site-n" of "owner n", or all are one site. Every operator is "operator". */
 export const separateSites = (seat: number) => ({

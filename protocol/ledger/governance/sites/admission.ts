@@ -21,7 +21,6 @@ export function admitSite(state: ChainState, action: ActionOf<"admit-site">): Ac
   if (taken) return refuse(`the seat ${taken.id} has a name that would belong to ${site.name}`);
   const keys = keysWithOwner(governance.keys, site.owner);
   const governors = resizeGovernance(governance, keys, action.threshold);
-  if (governors.threshold > keys.length) return refuse("the threshold is above the number of keys");
 
   const requiresAll = set.members.every(({ region }) => Object.hasOwn(set.requiredRegions, region));
   const { requiredRegions = Object.fromEntries(requiresAll ? site.regions.map(({ name }) => [name, 1]) : []) } = action;

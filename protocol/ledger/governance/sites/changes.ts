@@ -10,6 +10,7 @@ import {
   type SeatDocument,
   seatDocuments,
 } from "../../state/governance/seat-changes.ts";
+import type { Governors } from "../../state/governance/state.ts";
 import {
   approvalOf,
   checkSitesDisjoint,
@@ -154,7 +155,6 @@ export function changeSite(state: ChainState, action: ActionOf<"change-site">): 
       : each;
   });
   const keys = governance.keys.map((key) => (isReplaced(key) ? (owner ?? key) : key));
-  if (new Set(keys).size < keys.length) return refuse("the new owner is already in the governance set");
   const next = { ...state, governance: { ...governance, keys } };
   if (!action.regions) return withSites(next, changed);
   const granted = (region: string) => regions.find(({ name }) => name === region);
@@ -168,8 +168,6 @@ export function changeSite(state: ChainState, action: ActionOf<"change-site">): 
   );
   return withSites(withSet(next, { ...set, members, requiredRegions }), changed);
 }
-
-type Governors = Pick<ChainState["governance"], "keys" | "threshold">;
 
 /**
  * Returns the governance set with other keys. By default a larger set needs at least two thirds of its keys, and a
@@ -205,8 +203,6 @@ export function expelSite(state: ChainState, action: ActionOf<"expel-site">, bef
     );
   const keys = governance.keys.filter((key) => key !== site.owner || sites.some(({ owner }) => owner === key));
   const governors = resizeGovernance(governance, keys, action.threshold);
-  if (keys.length === 0) return refuse("no governance key would be left");
-  if (governors.threshold > keys.length) return refuse("the threshold is above the number of keys");
   const next = withSet(state, {
     ...set,
     members,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { ActionDocument } from "../../state/governance/action.ts";
-import { keyOf, seatOf, validatorKeys } from "../../testing/consortium.ts";
+import { keyOf, proofsOf, seatOf, validatorKeys } from "../../testing/consortium.ts";
 import { foundOneCluster, rotation } from "../../testing/one-cluster.ts";
 
 const needsOwner =
@@ -77,10 +77,11 @@ test("an approval ends when its key leaves, even if the key is admitted again", 
 });
 
 test("an approval covers no other BLS key, and ends with a replaced owner", () => {
-  const { ask, govern } = approved();
+  const { ask, govern, chain } = approved();
+  const proofs = proofsOf(chain.chainId, "g");
   const swapped = (seat: string) => ({ ...promote(seat), blsKey: validatorKeys(`thief ${seat}`).blsKey });
   expect([ask(swapped("a-0")), ask(swapped("a-1"))]).toEqual(["", needsOwner]);
-  expect(govern({ kind: "change-site", site: "a", owner: keyOf("g"), operator: keyOf("operator a") })).toBe("");
+  expect(govern({ kind: "change-site", site: "a", owner: keyOf("g"), operator: keyOf("operator a"), proofs })).toBe("");
   expect(ask(promote("a-1"))).toBe(needsOwner);
 });
 

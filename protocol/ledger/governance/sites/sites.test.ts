@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { digest, epoch, seatIndex, view } from "../../../consensus/types.ts";
 import { parseGenesis } from "../../state/genesis.ts";
 import { diffSeats } from "../../state/governance/seat-changes.ts";
-import { cardOf, foundConsortium, keyOf, seatOf, validatorKeys } from "../../testing/consortium.ts";
+import { cardOf, foundConsortium, keyOf, proofsOf, seatOf, validatorKeys } from "../../testing/consortium.ts";
 import { buildEvidence } from "../membership/equivocation-evidence.ts";
 import { resizeGovernance } from "./changes.ts";
 
@@ -200,8 +200,8 @@ describe("expulsion", () => {
 });
 
 test("a replaced owner loses its place in the governance set", () => {
-  const { govern, ledger } = foundConsortium();
-  expect(govern({ kind: "change-site", site: "d", owner: keyOf("g") })).toBe("");
+  const { govern, ledger, chain } = foundConsortium();
+  expect(govern({ kind: "change-site", site: "d", owner: keyOf("g"), proofs: proofsOf(chain.chainId, "g") })).toBe("");
   expect(ledger.state.governance.keys).toEqual([..."abcg"].map(keyOf));
 });
 

@@ -24,6 +24,7 @@ import { duplicateWindowDays } from "../remembered-ids/duplicate-window.ts";
 import { shareSchema } from "../share-limits.ts";
 import { shareTermsSchema } from "../shares/allocation.ts";
 import { extensionActionSchemas } from "./extension-actions.ts";
+import { keyProofSchema } from "./key-proof.ts";
 import { policyActionSchemas } from "./policy-actions.ts";
 import { seatChangesSchema } from "./seat-changes.ts";
 import { cardSchema } from "./site-card.ts";
@@ -41,6 +42,10 @@ const roles = rolesSchema.nullable().optional();
 const threshold = z.int().min(1).optional();
 /** Permits a change after which the keys that vote now are no quorum (`live-quorum.ts`). */
 const withoutLiveQuorum = z.boolean().optional();
+/** One for each key that joins the governance set (`key-proof.ts`). */
+const proofs = z.array(keyProofSchema).max(maxGovernanceKeys).optional();
+/** Permits removing governors while a shard is out of reach. That shard needs their keys until it has heard of it. */
+const withSilentShards = z.boolean().optional();
 const currency = accountSchema.shape.currency;
 /** Without the default of 0, which would also fill in the optional limits that an action leaves alone. */
 const amount = accountSchema.shape.openingBalance.unwrap();
@@ -166,7 +171,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
     /** Added once the site has taken its weight. Absent: its regions, if the chain requires all of its own. */
     requiredRegions,
   }),
-  z.strictObject({ kind: z.literal("expel-site"), site, threshold, withoutLiveQuorum }),
+  z.strictObject({ kind: z.literal("expel-site"), site, threshold, withoutLiveQuorum, withSilentShards }),
   /** Absent fields stay, except that replacing an owner ends its operator. It names nothing that the site can change. */
   z.strictObject({
     kind: z.literal("change-site"),
@@ -179,6 +184,8 @@ export const actionSchema = z.discriminatedUnion("kind", [
     maxSeats: siteSchema.shape.maxSeats,
     /** Whether the operator needs `approve-keys`. Turning it on approves the keys that hold the site's seats. */
     keyApproval: z.boolean().optional(),
+    proofs,
+    withSilentShards,
   }),
   /** Admits learners for seats, which may take these over later, and dismisses others. All changes, or none. */
   z.strictObject({
@@ -212,10 +219,8 @@ export const actionSchema = z.discriminatedUnion("kind", [
     kind: z.literal("set-governance"),
     threshold: z.int().min(1),
     keys: z.array(hexKey).min(1).max(maxGovernanceKeys),
-    /** Permits a set whose threshold needs new keys. If those cannot sign, nothing can undo the change. */
-    withUnprovenKeys: z.boolean().optional(),
-    /** Permits removing keys while a shard is out of reach. That shard needs them until it has heard of the change. */
-    withSilentShards: z.boolean().optional(),
+    proofs,
+    withSilentShards,
   }),
   /** Ends a proposal, also one that has not reached the chain. */
   z.strictObject({ kind: z.literal("cancel-proposal"), proposal }),

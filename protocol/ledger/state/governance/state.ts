@@ -25,8 +25,10 @@ export interface Governance {
   readonly usedCards?: readonly string[] | undefined;
 }
 
+export type Governors = Pick<Governance, "threshold" | "keys">;
+
 /** Returns the digest of the threshold and the keys, in any order; hexadecimal. */
-export function governorsDigest({ threshold, keys }: Pick<Governance, "threshold" | "keys">): string {
+export function governorsDigest({ threshold, keys }: Governors): string {
   return bytesToHex(sha256(utf8ToBytes([threshold, ...keys.toSorted()].join())));
 }
 

@@ -4,6 +4,7 @@ import type { Mutant } from "../types.ts";
 const hostile = { file: "protocol/ledger/governance/sites/hostile-site.slow.test.ts", title: "a hostile site" };
 const sites = (title: string) => ({ file: "protocol/ledger/governance/sites/sites.test.ts", title });
 const proposals = (title: string) => ({ file: "protocol/ledger/governance/proposals.slow.test.ts", title });
+const governors = { file: "protocol/ledger/governance/governors.test.ts", title: "after any action" };
 const accountability = "protocol/ledger/governance/membership/accountability.test.ts";
 const edit = (file: string, search: string, replace = "false") => [
   { file: `protocol/ledger/${file}.ts`, search, replace },
@@ -97,6 +98,20 @@ export const consortiumMutants: readonly Mutant[] = [
     breaks: "a version waits for the sites",
     edits: edit("state/protocol-version", "awaitedSites(protocol, sites).length === 0", "true"),
     test: sites("version 9"),
+  },
+  {
+    name: "threshold above the keys",
+    breaks: "proven keys reach the threshold",
+    edits: edit("governance/governors", "threshold > keys.length"),
+    test: governors,
+    failsWith: "Property failed",
+  },
+  {
+    name: "governor's proof never expires",
+    breaks: "proven keys reach the threshold",
+    edits: edit("state/governance/key-proof", "time >= expiresAt"),
+    test: governors,
+    failsWith: "Property failed",
   },
   {
     name: "proposal outlives its governors",

@@ -58,6 +58,11 @@ export const worldMutants: readonly Mutant[] = [
     search: "voting >= quorum",
     replace: "true",
   }),
+  foundBy("governance can act", "proposals", 2, "a new governor proves nothing", {
+    file: "protocol/ledger/governance/governors.ts",
+    search: "!before.keys.includes(key)",
+    replace: "false",
+  }),
   foundBy("revocation", "theft,netting", 4, "a writer outlives its key", {
     file: "protocol/ledger/netting/controls.ts",
     search: 'isStoppedBetween(before.institutions[bank]!, institution, "key")',

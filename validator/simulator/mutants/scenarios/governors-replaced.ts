@@ -1,5 +1,6 @@
 /** The governance set is replaced while a transaction signed with its old keys waits for a block. */
 import type { ActionDocument } from "../../../../protocol/ledger/state/governance/action.ts";
+import { newGovernors } from "../../../driver/testing/named-keys.ts";
 import { createHarness } from "../harness.ts";
 import type { Scenario } from "../violation.ts";
 
@@ -17,12 +18,7 @@ export const governorsReplaced: Scenario = {
       amount: 1,
       reference: "T2-1",
     };
-    const replace: ActionDocument = {
-      kind: "set-governance",
-      threshold: 1,
-      keys: ["ab".repeat(32)],
-      withUnprovenKeys: true,
-    };
+    const replace = newGovernors(swarm.chain.chainId, 1, ["successor"]);
     for (const { bytes } of [swarm.governance(0, replace), swarm.governance(1, fund)])
       await services.submitGovernance(bytes);
     await harness.until(() => services.status().epoch > 0, 5_000, "liveness", "the change ends the epoch");

@@ -611,6 +611,14 @@ spec:
                               - rule: self.matches('^[0-9a-f]{64}$')
                                 message: Must be an ed25519 public key, 64 lower-case hexadecimal digits.
                           x-kubernetes-list-type: set
+                        proofs:
+                          description: For each key, what its holder has printed with `swarm key prove FILE --chain NAME`. No chain is founded without them, so that a mistyped key cannot lock governance out. They are not read afterwards, and may then expire.
+                          type: array
+                          maxItems: 32
+                          items:
+                            type: string
+                            maxLength: 7293
+                          x-kubernetes-list-type: set
                     keyApproval:
                       description: Makes the chain refuse to give more than F power in a day to validator keys that the owner has not approved with `swarm governance approve-keys` (docs/operations/stolen-keys.md). If unset, the operator's key alone can replace every validator.
                       type: object

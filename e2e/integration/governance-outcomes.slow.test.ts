@@ -3,7 +3,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { recordBound } from "../../testkit/bounds.ts";
-import { governorSeed, proveKeyFile, publicKeyOf, signChange } from "../../testkit/swarm/governance.ts";
+import { governorSeed, publicKeyOf, signChange } from "../../testkit/swarm/governance.ts";
+import { proveKeyFile } from "../../testkit/swarm/governor-keys.ts";
 import { frankfurt } from "../../testkit/swarm/manifests.ts";
 import { startSwarm } from "../../testkit/swarm/swarm.ts";
 

@@ -12,7 +12,8 @@ import type { Bank } from "../../testkit/bank/bank.ts";
 import { scenario } from "../../testkit/scenario.ts";
 import { foundConsortium, type Site, useSites } from "../../testkit/sites.ts";
 import { accessFor } from "../../testkit/swarm/bank-access.ts";
-import { proveKeyFile, publicKeyOf } from "../../testkit/swarm/governance.ts";
+import { publicKeyOf } from "../../testkit/swarm/governance.ts";
+import { proveKeyFile } from "../../testkit/swarm/governor-keys.ts";
 import { readManifest } from "../../testkit/swarm/manifests.ts";
 import { root } from "../../tools/image/bundle.ts";
 

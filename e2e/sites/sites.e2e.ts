@@ -13,7 +13,7 @@ import { payEachOther } from "../../testkit/bank/all-directions.ts";
 import { lazy, scenario } from "../../testkit/scenario.ts";
 import { type Site, useSites, writeCard } from "../../testkit/sites.ts";
 import { takeCheckpoint } from "../../testkit/swarm/checkpoints.ts";
-import { proveKeyFile } from "../../testkit/swarm/governance.ts";
+import { proveKeyFile } from "../../testkit/swarm/governor-keys.ts";
 import { deriveManifest, newYork, singapore } from "../../testkit/swarm/manifests.ts";
 import { eventually } from "../../testkit/wait.ts";
 

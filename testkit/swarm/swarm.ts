@@ -24,7 +24,7 @@ import { type Bank, openBank } from "../bank/bank.ts";
 import { waitForCondition } from "../wait.ts";
 import { accessFor, issueToBank, testBanks } from "./bank-access.ts";
 import { afterCurrentTest, createSwarmDirectory } from "./directory.ts";
-import { addGovernorsProof } from "./governance.ts";
+import { addGovernorsProof } from "./governor-keys.ts";
 import { deriveManifest } from "./manifests.ts";
 import { type Objects, objectsOf } from "./objects.ts";
 import { dataFolderOf, Gateway, Pod, type PodHost, Validator } from "./pods.ts";

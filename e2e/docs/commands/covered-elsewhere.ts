@@ -80,7 +80,6 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm governance approve-keys -f --sign": "e2e/faults/rollouts/key-approval.e2e.ts",
   "swarm governance calendar": "e2e/payments/schemes/statements.e2e.ts",
   "swarm governance propose --account": "e2e/sites/sites.e2e.ts",
-  "swarm key prove --chain": "e2e/faults/rollouts/protocol-version.e2e.ts",
   "swarm key generate": "e2e/extensions/post-quantum/second-keys.e2e.ts",
   "swarm link add": "e2e/extensions/links/commands.e2e.ts",
   "swarm link add --sign": "e2e/extensions/links/commands.e2e.ts",

@@ -6,7 +6,8 @@ import { shortId } from "../../../protocol/ledger/state/governance/transaction.t
 import { scenario } from "../../../testkit/scenario.ts";
 import { startShards } from "../../../testkit/shards.ts";
 import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
-import { governorSeed, proveKeyFile, publicKeyOf } from "../../../testkit/swarm/governance.ts";
+import { governorSeed, publicKeyOf } from "../../../testkit/swarm/governance.ts";
+import { proveKeyFile } from "../../../testkit/swarm/governor-keys.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
 import { eventually } from "../../../testkit/wait.ts";
 

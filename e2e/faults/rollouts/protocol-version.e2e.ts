@@ -8,7 +8,7 @@ import { buildReleaseImage, laterRelease, release } from "../../../testkit/relea
 import { scenario, useLogDirectory } from "../../../testkit/scenario.ts";
 import { waitUntilReconciled } from "../../../testkit/swarm/changes.ts";
 import { commandLine } from "../../../testkit/swarm/command-line.ts";
-import { proveKeyFile } from "../../../testkit/swarm/governance.ts";
+import { proveKeyFile } from "../../../testkit/swarm/governor-keys.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
 import { type Swarm, startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";

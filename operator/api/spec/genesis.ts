@@ -2,7 +2,6 @@
 import { z } from "zod";
 import { currencies } from "../../../protocol/ledger/state/accounts/currencies.ts";
 import { mapAmounts, mapFlags, mapLimits } from "../../../protocol/ledger/state/accounts/settings.ts";
-import { maxKeyProofLength } from "../../../protocol/ledger/state/governance/key-proof.ts";
 import { defaultControls, latePaymentChoices } from "../../../protocol/ledger/state/institutions/controls.ts";
 import { leiPattern } from "../../../protocol/ledger/state/institutions/lei.ts";
 import { secondReferences } from "../../../protocol/ledger/state/institutions/second-reference.ts";
@@ -153,7 +152,7 @@ const governance = z
       description:
         "Ed25519 or hybrid public keys that govern money, institutions and these keys themselves. If empty, none of these can ever change. Validators are also governed by the operator's key (`authority.keySecretName`).",
     }),
-    proofs: setOf(z.string().max(maxKeyProofLength), 32).optional().meta({
+    proofs: setOf(z.string().max(7_500), 32).optional().meta({
       description:
         "For each key, what its holder has printed with `swarm key prove FILE --chain NAME`. No chain is founded without them, so that a mistyped key cannot lock governance out. They are not read afterwards, and may then expire.",
     }),

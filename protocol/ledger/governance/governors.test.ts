@@ -147,7 +147,7 @@ const step = fc.oneof(
   }),
 );
 
-test("after any action, every governor has proven its key on joining, and enough of them can sign", () => {
+test("after any action, every governor has proven its key on joining, and enough of them can sign", async () => {
   const changing = new Set<string>();
   const property = fc.property(fc.array(step, { minLength: 20, maxLength: 20 }), (steps) => {
     const { ledger, run, govern } = foundConsortium();
@@ -164,6 +164,6 @@ test("after any action, every governor has proven its key on joining, and enough
     const cancellation = { kind: "cancel-proposal", proposal: "0".repeat(40) } as const;
     expect(run(decisionOf(chainId, genesis.time, cancellation, 0, signers))).toBe("");
   });
-  fc.assert(property, { numRuns: 60, seed: 1, endOnFailure: true });
+  await fc.assert(property, { numRuns: 60, seed: 1, endOnFailure: true });
   expect([...changing].sort()).toEqual(["admit-site", "change-site", "expel-site", "set-governance"]);
 });

@@ -171,7 +171,7 @@ const fieldsOf: Readonly<Record<Action["kind"], Fields>> = {
     accounts: maybe(fc.array(account, { maxLength: 2 })),
     threshold: one(1),
   },
-  "expel-site": { site, threshold: one(1), withoutLiveQuorum },
+  "expel-site": { site, threshold: one(1), withoutLiveQuorum, withSilentShards: one(true) },
   "change-site": { site, owner: maybe(key) },
   "change-learners": { admit: one([]), dismiss: one([]) },
   "set-learners": { learners: one([{ id: "learner", peerKey: keyOf("learner"), peerProof: "00".repeat(64) }]) },

@@ -30,7 +30,6 @@ const layout = new RegExp(
   `^[A-Za-z0-9-]{1,64}\\.[0-9a-f]{64}\\.[1-9]\\d{0,14}\\.([\\w-]{86}|[\\w-]{${hybridCharacters}})$`,
 );
 
-export const maxKeyProofLength = 64 + 64 + 15 + 3 + hybridCharacters;
 export const keyProofSchema = z.string().regex(layout, "must be a whole line that `swarm key prove` has printed");
 
 const textOf = ({ chain, key, expiresAt }: KeyClaim) => `${chain}.${key}.${expiresAt}`;

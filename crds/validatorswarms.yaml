@@ -617,7 +617,7 @@ spec:
                           maxItems: 32
                           items:
                             type: string
-                            maxLength: 7293
+                            maxLength: 7500
                           x-kubernetes-list-type: set
                     keyApproval:
                       description: Makes the chain refuse to give more than F power in a day to validator keys that the owner has not approved with `swarm governance approve-keys` (docs/operations/stolen-keys.md). If unset, the operator's key alone can replace every validator.

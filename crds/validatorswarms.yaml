@@ -3228,6 +3228,11 @@ spec:
                       description: Releases of payment schemes' rules, which override the built-in ones from their first day on.
                       type: object
                       properties:
+                        checkedUntil:
+                          description: "The day up to which you know that the schemes change no other rules, YYYY-MM-DD. The alert RenewalDue asks for the next check 60 days before it. Default: the day up to which this release knows that."
+                          type: string
+                          pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$
+                          maxLength: 10
                         payments:
                           description: Changes to the rules by which payments are checked.
                           type: array

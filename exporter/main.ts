@@ -3,6 +3,7 @@
 import type { Logger } from "pino";
 import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
 import { reloadMs } from "../lib/service/config.ts";
+import { withDeadlines } from "../lib/service/deadlines.ts";
 import { serveProbes } from "../lib/service/probes.ts";
 import { runService, type Service } from "../lib/service/run.ts";
 import { exportedChainOf } from "./chain.ts";
@@ -12,6 +13,7 @@ import { runExporter } from "./exporter.ts";
 import { createMonitor, type Monitor } from "./monitor.ts";
 import { createRelayMonitor } from "./relay/monitor.ts";
 import { runRelayer } from "./relay/relayer.ts";
+import { sinkDeadlines } from "./secret-folder.ts";
 import type { Sink } from "./sink.ts";
 
 /** Loads only the configured sink's library. Does not connect. */
@@ -53,7 +55,7 @@ async function run({ config, reload }: Invocation<ExporterConfig>, { log, signal
   const { monitor, work } = modeOf(config, log);
   // Probes ignore sink and sources: a restart would not help, and an unready pod could not report their faults.
   const probes = await serveProbes(config.listen, {
-    scrape: monitor.scrape,
+    scrape: withDeadlines(monitor.scrape, () => sinkDeadlines(config)),
     routes: { "/status": () => ({ status: 200, type: "application/json", body: JSON.stringify(monitor.status()) }) },
   });
   log.info({ metricsPort: probes.port }, "started");

@@ -14,6 +14,7 @@ import type { SecondReference } from "../protocol/ledger/state/institutions/seco
 import { hubName } from "../protocol/ledger/state/links/peer.ts";
 import { receiptCode } from "../protocol/ledger/state/receipt-codes.ts";
 import type { SettledBlock } from "../protocol/proto/validator/v1/validator_pb.js";
+import { deadlinesOfBanks, forgetRevokedCallers } from "./api/deadlines.ts";
 import { takeWebhookAnswer } from "./api/decision-handler.ts";
 import { directoryAtHome, type GatewayContext, isCutOff } from "./api/handler-context.ts";
 import { readSettledHeight } from "./chain/block-history.ts";
@@ -39,10 +40,9 @@ import { SentMessages } from "./outcomes/sent-messages.ts";
 import { RevocationLists } from "./revocation/lists.ts";
 import type { GatewayConfig } from "./runtime/config.ts";
 import { isNettingWriter } from "./runtime/config.ts";
-import { loadVerifier, signingDeadline } from "./runtime/header-certificates.ts";
+import { loadVerifier } from "./runtime/header-certificates.ts";
 import { createMetrics, type Metrics, metricTable } from "./runtime/metrics.ts";
 import { openSecurityLog } from "./runtime/security-log.ts";
-import { authoritiesDeadline } from "./runtime/tls-certificate-reload.ts";
 import { ScreeningService } from "./screening/service.ts";
 import { watchScreening } from "./screening/watch.ts";
 import { createDeepScanner } from "./search/deep-scan.ts";
@@ -121,9 +121,10 @@ export async function openGateway(config: GatewayConfig, log: Logger, now = Date
   // A missing or invalid delegate key stops no payments: each institution's own key signs them instead.
   if (config.delegateKeyFile) delegate = await watchOptionalKeyFile(config.delegateKeyFile, keyring, log);
   const gateway: Gateway = assembleGateway(config, log, { institutions, delegate, close }, metrics, now, spans);
-  const overdue = signingDeadline(config);
-  if (Number.isFinite(overdue))
-    gateway.metrics.gateway_tls_overdue_timestamp_seconds.set({ file: "signed-headers" }, overdue);
+  metrics.deadlines.set(
+    "banks",
+    deadlinesOfBanks(config, () => gateway.chains.directory()),
+  );
   return gateway;
 }
 
@@ -385,24 +386,12 @@ async function measure(gateway: Running): Promise<void> {
   metrics.gateway_shard_usable.reset();
   for (const shard of chains.names().filter((name) => name !== hubName))
     metrics.gateway_shard_usable.set({ shard }, isUnavailable(chains.named(shard)) ? 0 : 1);
-  if (gateway.name === hubName) measureAuthorities(gateway);
   const directory = gateway.directory();
+  if (gateway.name === hubName && directory) forgetRevokedCallers(metrics, directory, Date.now());
   const height = directory && (await readHead(gateway, directory));
   if (height !== undefined) head.note(height);
   const volume = isNettingWriter(config) && (await statfs(config.dataDir!).catch(() => undefined));
   if (volume) metrics.gateway_volume_free_ratio.set(volume.bavail / volume.blocks);
-}
-
-function measureAuthorities({ chains, institutions, metrics }: Running): void {
-  const served =
-    chains
-      .directory()
-      ?.institutions.values()
-      .filter(({ bic }) => institutions.has(bic)) ?? [];
-  const deadline = authoritiesDeadline([...served].flatMap(({ policy }) => policy?.access.authorities ?? []));
-  const overdue = metrics.gateway_tls_overdue_timestamp_seconds;
-  if (Number.isFinite(deadline)) overdue.set({ file: "bank-authority" }, deadline);
-  else overdue.remove({ file: "bank-authority" });
 }
 
 async function followChain(gateway: Running): Promise<void> {

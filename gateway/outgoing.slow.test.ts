@@ -1,10 +1,12 @@
 /** Each client of a gateway in a bank's network: through the proxy with the private authority, and without that. */
+
 import { copyFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { createKeyring } from "../lib/keys/keyring.ts";
+import { Sightings } from "../lib/service/certificate-deadlines.ts";
 import { listenLocally } from "../lib/testing/free-port.ts";
 import { temporaryFolder } from "../lib/testing/temporary-folder.ts";
 import { startExport } from "../lib/tracing/exporter.ts";
@@ -34,13 +36,19 @@ test("a webhook", async () => {
   const { network, apply, write } = await start();
   const url = await network.publish("hooks.bank.example", await startEcho());
   const message = { id: "1", headers: {}, body: [Buffer.from("{"), Buffer.from("}")] };
-  const post = () => postWebhook({ url, secretFile: write("secret", WEBHOOK_SECRET) }, message, AbortSignal.any([]), 2);
+  const [sightings, server] = [new Sightings(), { kind: "webhook-server", party: "A", name: "hooks" } as const];
+  const onAnswer = (socket: object) => sightings.noteServer(server, socket, Date.now());
+  const post = () =>
+    postWebhook({ url, secretFile: write("secret", WEBHOOK_SECRET), onAnswer }, message, AbortSignal.any([]), 2);
   apply({ authorityFiles: [] });
   // The bank learns the code, and only the log names the swarm's settings.
   expect(await post()).toMatchObject({ reason: "UNABLE_TO_VERIFY_LEAF_SIGNATURE", cause: unknownAuthority("hooks") });
   apply();
   expect(await post()).toMatchObject({ kind: "answered", body: Buffer.from("{}") });
   expect(network.proxy.tunnels).toContain("hooks.bank.example:443");
+  expect(sightings.list(Date.now())).toMatchObject([
+    { ...server, until: expect.toSatisfy((until) => until > Date.now()) },
+  ]);
 });
 
 test("a revocation list", async () => {

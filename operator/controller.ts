@@ -71,6 +71,7 @@ export function startOperator(options: OperatorOptions): Controller {
     kinds,
     reconcile: (run) => (extensions.isOwn(run.id) ? extensions.reconcile(run) : reconcileSwarm(run)),
     onShutdown: (tools) => Promise.all(tools.objects.list(validatorSwarms).map((swarm) => closeTurn(tools, swarm))),
-    onScrape: (objects, leads) => updateSwarmMetrics(options.metrics, leads ? objects : undefined, options.validators),
+    onScrape: (objects, leads) =>
+      updateSwarmMetrics(options.metrics, leads ? objects : undefined, options.validators, options.certificates),
   });
 }

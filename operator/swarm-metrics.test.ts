@@ -1,11 +1,14 @@
 /** Metrics that an operator exposes about its swarms. */
+
 import { describe, expect, test } from "vitest";
+import { makeAuthority } from "../lib/testing/certificates.ts";
 import type { ObjectCache } from "./kube/informers.ts";
 import { swarmCheckpoints, validatorSwarms } from "./kube/kinds.ts";
 import { createMetrics } from "./kube/metrics.ts";
 import type { Kind, StoredObject } from "./kube/object-types-and-accessors.ts";
 import type { ForkCheck } from "./observe/validator-client-interface.ts";
 import type { Report } from "./plan/observed-state-types.ts";
+import type { Directory } from "./sites/directory.ts";
 import { updateSwarmMetrics } from "./swarm-metrics.ts";
 
 const time = "2026-01-01T00:00:00Z";
@@ -220,4 +223,14 @@ test("metrics name both releases of a rollout, and the current one twice without
   ];
   expect(await releasesWith({ fromRelease: "0.9", toRelease: "1.1" })).toEqual(series("0.9", "1.1"));
   expect(await releasesWith({ stage: "Idle" })).toEqual(series("1.0", "1.0"));
+});
+
+test("each site's authority has a deadline", async () => {
+  const { certificate } = await makeAuthority();
+  const profile = { authorities: [Buffer.from(certificate.rawData).toString("base64")] };
+  const directory = () => ({ sites: [{ name: "north", profile }] }) as unknown as Directory;
+  const metrics = createMetrics();
+  updateSwarmMetrics(metrics, objectsWith({}), { forkCheck: () => ({}), reports: () => [], directory });
+  const series = `kind="site-authority",party="north",name="authorities[0]",stage="expiry"}`;
+  expect((await metrics.scrape()).text).toContain(`${series} ${certificate.notAfter.getTime() / 1_000}`);
 });

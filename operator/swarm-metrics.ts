@@ -1,7 +1,12 @@
 /** Metrics of each swarm, read from the statuses in the operator's stores at every scrape. */
+
 import { directions } from "../client/relay-status.ts";
+import { parseCertificates } from "../lib/net/site-tls.ts";
+import { validityOf } from "../lib/service/certificate-deadlines.ts";
+import { type Deadline, deadlineSamples } from "../lib/service/deadlines.ts";
 import { readStatus, type ValidatorSwarmStatus } from "./api/status.ts";
 import { readCheckpointStatus } from "./api/swarm-checkpoint.ts";
+import type { Certificates } from "./certificates/swarm-certificates.ts";
 import { assignPlaces, incumbentsOf } from "./extensions/admission.ts";
 import { extensionTypes } from "./extensions/types.ts";
 import type { ObjectCache } from "./kube/informers.ts";
@@ -14,6 +19,7 @@ import { byZone, powerOf } from "./plan/placement.ts";
 import { findRecoveryPoint, hasReplayableArchive } from "./plan/recovery-point.ts";
 import { describeAnnounced } from "./reconcile/announced-changes.ts";
 import { rolloutMetricNames, updateRolloutMetrics } from "./rollout-metrics.ts";
+import type { Directory } from "./sites/directory.ts";
 
 const extensionMetricNames = extensionTypes.map(({ metricName }) => metricName);
 
@@ -37,6 +43,7 @@ const swarmMetricNames = [
   ...extensionMetricNames,
   "operator_link_state",
   "operator_gateway_group_replicas",
+  "deadline_timestamp_seconds",
   "operator_open_proposals",
   "operator_proposal_expiry_timestamp_seconds",
   "operator_control_change_due_timestamp_seconds",
@@ -65,7 +72,9 @@ export function updateSwarmMetrics(
     reports,
     corruptSeats,
     policies,
-  }: Pick<Validators, "forkCheck" | "reports" | "corruptSeats" | "policies">,
+    directory,
+  }: Pick<Validators, "forkCheck" | "reports" | "corruptSeats" | "policies" | "directory">,
+  certificates?: Pick<Certificates, "deadlines">,
 ): void {
   for (const name of swarmMetricNames) metrics.clear(name);
   if (objects) updateExtensionMetrics(metrics, objects);
@@ -83,6 +92,11 @@ export function updateSwarmMetrics(
         metrics.set("operator_control_change_due_timestamp_seconds", { swarm, bic, control }, secondsOf(dueAt));
       updateRolloutMetrics(metrics, object, read.status, reports(swarm));
       if (!inactive && compared !== undefined) metrics.set("operator_fork_check_compared", { swarm }, compared);
+      const deadlines = inactive
+        ? []
+        : [...(certificates?.deadlines(swarm) ?? []), ...siteDeadlines(directory?.(swarm))];
+      for (const { labels, value } of deadlineSamples(deadlines))
+        metrics.set("deadline_timestamp_seconds", { swarm, ...labels }, value);
       if (!inactive) updateSiteMetrics(metrics, swarm, read.status);
       if (!inactive) updateZoneMetrics(metrics, swarm, reports(swarm), read.status.seats);
       if (!inactive) {
@@ -102,6 +116,17 @@ export function updateSwarmMetrics(
     if (written.length > 0) metrics.set("operator_checkpoint_timestamp_seconds", { swarm }, Math.max(...written));
   }
 }
+
+/** Returns the deadlines of the authorities that each site has published on the chain, by their position there. */
+const siteDeadlines = (directory: Directory | undefined): Deadline[] =>
+  (directory?.sites ?? []).flatMap(({ name: party, profile }) =>
+    parseCertificates(profile.authorities).map((authority, at) => ({
+      kind: "site-authority",
+      party,
+      name: `authorities[${at}]`,
+      ...validityOf(authority),
+    })),
+  );
 
 /** Whether no member is expected to vote, and no checkpoint to be made. */
 const isInactive = ({ metadata, spec }: StoredObject) =>

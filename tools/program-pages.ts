@@ -7,6 +7,7 @@ import { metricTable as exporterMetrics, relayMetricTable } from "../exporter/me
 import { gatewayProgram } from "../gateway/runtime/config.ts";
 import { metricTable as gatewayMetrics } from "../gateway/runtime/metrics.ts";
 import type { Program } from "../lib/service/config.ts";
+import { deadlineMetric } from "../lib/service/deadlines.ts";
 import { exitCodes } from "../lib/service/exit.ts";
 import { commonEnvironment, configFields, usageLine } from "../lib/service/help.ts";
 import { describeLabels, type MetricDefinition } from "../lib/service/metrics.ts";
@@ -92,5 +93,6 @@ export function metricsPage(): string {
     metricsSection("Exporter", exporterMetrics),
     metricsSection("Relayer", relayMetricTable),
     metricsSection("Netting agent", agentMetrics),
+    metricsSection("Deadlines of validators, gateways and exporters", { deadline_timestamp_seconds: deadlineMetric }),
   ].join("");
 }

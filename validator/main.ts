@@ -12,7 +12,9 @@ import { hexToBytes } from "@noble/hashes/utils.js";
 import { ed25519Signer } from "../lib/keys/ed25519.ts";
 import { mlDsaSigner } from "../lib/keys/ml-dsa.ts";
 import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
+import { chainDeadlines } from "../lib/service/certificate-deadlines.ts";
 import { readNamedFile, reloadMs } from "../lib/service/config.ts";
+import { withDeadlines } from "../lib/service/deadlines.ts";
 import { ExitError } from "../lib/service/exit.ts";
 import { followLogLevel } from "../lib/service/log.ts";
 import { serveProbes } from "../lib/service/probes.ts";
@@ -410,12 +412,17 @@ async function startServers(
   const files = config.rpc.tls;
   const onRenewed = (pems: TlsPems) => {
     rpc.renew(pems);
+    inUse = pems;
     log("certificate-renewed", {});
   };
   const onUnusable = (error: string) => log("certificate-unusable", { error });
   const followed = files && followTls(() => files, { onRenewed, onUnusable });
   const tls = followed?.first;
-  const health = await serveProbes(config.metrics, validatorProbes(metrics, host));
+  let inUse = tls;
+  const probes = validatorProbes(metrics, host);
+  const deadlines = () =>
+    inUse ? chainDeadlines({ kind: "swarm-certificate", party: "", name: "validator" }, inUse) : [];
+  const health = await serveProbes(config.metrics, { ...probes, scrape: withDeadlines(metrics.scrape, deadlines) });
   closers.push(health.close);
   const rpc = await startRpc({ config: config.rpc, tls, host, metrics, log, telemetry, release, settlementLatency });
   closers.push(rpc.close);

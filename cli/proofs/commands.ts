@@ -37,10 +37,11 @@ export function addAnchorCommands({ command, onSwarm, withLazyCluster, run }: Co
     (file: string, options: ClusterCommandOptions<AnchorOptions>) =>
       withLazyCluster(options, async (open, output) => (await load()).updateAnchor(open, file, options, output)),
   );
-  onFile("show", "Show an anchor's fingerprint and when it expires, offline.").action(
-    (file: string, options: ClusterCommandOptions<TrustOptions>) =>
+  onFile("show", "Show an anchor's fingerprint and when it expires, offline.")
+    .option("--metrics", "print its deadline in Prometheus' text format, for the alert RenewalDue")
+    .action((file: string, options: ClusterCommandOptions<TrustOptions & { readonly metrics?: boolean }>) =>
       run(options, async (output) => (await load()).showAnchor(file, options, output)),
-  );
+    );
 }
 
 /** Adds `fetch`, `verify` and `refresh` of `swarm proof fetch`. */

@@ -1,9 +1,12 @@
 /** `swarm proof anchor create`, `update` and `show`: the file with the validator set that a verifier trusts. */
+
 import { existsSync } from "node:fs";
+import { basename } from "node:path";
 import { ConnectError } from "@connectrpc/connect";
 import type { Connection } from "../../client/connect.ts";
 import { isBelieved } from "../../client/trust.ts";
 import type { TrustedChain } from "../../client/trusted-chain.ts";
+import { deadlineLines } from "../../lib/service/deadlines.ts";
 import { followReport } from "../../protocol/ledger/proofs/chain-report-verification.ts";
 import {
   checkExpiry,
@@ -76,8 +79,19 @@ export async function updateAnchor(
   return save(file, start.genesis, await moveAnchor(open, start.genesis.anchor, options), options, output);
 }
 
-export function showAnchor(file: string, options: TrustOptions, output: Output): ExitCode {
+export function showAnchor(
+  file: string,
+  options: TrustOptions & { readonly metrics?: boolean },
+  output: Output,
+): ExitCode {
   const read = loadAnchorFile(file);
+  if (options.metrics) {
+    // An anchor that is lost must raise the alert too, so this prints a deadline in any case.
+    const party = read.kind === "failed" ? "" : read.genesis.chainName;
+    const until = read.kind === "failed" ? 0 : expiryOf(read.genesis.anchor, clockOf(options));
+    for (const line of deadlineLines([{ kind: "trust-anchor", party, name: basename(file), until }])) output.line(line);
+    return exitCodes.ok;
+  }
   if (read.kind === "failed") return output.fail(read.code, read.reason);
   return print(read.genesis.chainName, read.genesis.anchor, options, output);
 }

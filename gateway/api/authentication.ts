@@ -22,6 +22,7 @@ import type { Directory } from "../chain/participant-directory.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
 import { outsideZoneError } from "../runtime/config.ts";
 import type { ClientInstitution } from "../submission/attempt.ts";
+import { noteCaller } from "./deadlines.ts";
 import { type GatewayContext, isCutOff } from "./handler-context.ts";
 import { isAboutPolicy, permissions } from "./permissions.ts";
 
@@ -112,6 +113,7 @@ function authenticate(
   const own = directory.institutions.get(index)!.bic;
   const institution = gateway.institutions.get(own);
   if (!institution) return refuseUnserved(own, gateway.servedBy(own));
+  if (certificate && isGrant(found)) noteCaller(gateway.metrics, own, found, certificate, Date.now());
   const caller: Caller = { kind: "institution", institution, index, principal, operation, certificate };
   const unconfirmed = certificate && isCutOff(gateway) && confirmAtHome(gateway, caller, certificate);
   if (unconfirmed) return unconfirmed;
@@ -143,6 +145,8 @@ function unrevokedGrants({ revocationLists }: GatewayContext, directory: Directo
     ? grants
     : grants.filter((grant) => revoked.every(({ institution }) => institution !== grant.institution));
 }
+
+const isGrant = (identity: Identity): identity is Grant => "until" in identity;
 
 function byCertificate(
   gateway: GatewayContext,

@@ -1,9 +1,11 @@
 /** Connections to the ports for institutions: one configuration of TLS, and its renewal, for all of them. */
+
 import type { Server, TlsOptions } from "node:tls";
 import { limitConnections } from "../../lib/net/connection-limits.ts";
 import { explainKeyExchangeFailure } from "../../lib/net/key-exchange.ts";
+import { chainDeadlines } from "../../lib/service/certificate-deadlines.ts";
 import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
-import { certificateRenewalDeadline, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
+import { watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
 import { bankOf } from "./authentication.ts";
 import type { ApiContext } from "./handler-context.ts";
 import { Visit } from "./visit.ts";
@@ -36,9 +38,8 @@ export function createClientTlsServer<Secure extends Server>(
   const first = readTls(files);
   const server = create(optionsOf(first));
   const noteDeadline = ({ cert }: TlsPems) =>
-    gateway.metrics.gateway_tls_overdue_timestamp_seconds.set(
-      { file: "certificate" },
-      certificateRenewalDeadline(cert),
+    gateway.metrics.deadlines.set("listener", () =>
+      chainDeadlines({ kind: "gateway-certificate", party: "", name: "tls.crt" }, { cert }),
     );
   noteDeadline(first);
   server.on("tlsClientError", (error: NodeJS.ErrnoException, socket) => {

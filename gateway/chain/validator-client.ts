@@ -14,6 +14,7 @@ import {
   type ValidatorList,
   type ValidatorPool,
 } from "../../client/validator-pool.ts";
+import { chainDeadlines } from "../../lib/service/certificate-deadlines.ts";
 import { readTls, type TlsPems } from "../../lib/service/tls-files.ts";
 import { formatTraceparents } from "../../lib/tracing/traceparent.ts";
 import { creditBundle, parseMessage } from "../../protocol/codec/payment-message.ts";
@@ -22,7 +23,7 @@ import { RetryInfoSchema } from "../../protocol/proto/google/rpc/error_details_p
 import { SubmitResponse_Outcome } from "../../protocol/proto/validator/v1/validator_pb.js";
 import type { GatewayConfig } from "../runtime/config.ts";
 import type { Metrics } from "../runtime/metrics.ts";
-import { certificateRenewalDeadline, watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
+import { watchTlsFiles } from "../runtime/tls-certificate-reload.ts";
 import { isAvoided, judgeMaker, preferredMaker } from "./batch-makers.ts";
 import { agreeOnDirectory, type Directory, directoryReply, readPoliciesDigest } from "./participant-directory.ts";
 import type { RecentBlocks } from "./recent-blocks.ts";
@@ -60,14 +61,14 @@ function forChain(transport: Transport, chain: () => Directory | undefined): Tra
 export function connectValidators(
   config: ValidatorList & Pick<GatewayConfig, "archives" | "validatorTls">,
   log: Logger,
-  { gateway_tls_overdue_timestamp_seconds: overdue }: Pick<Metrics, "gateway_tls_overdue_timestamp_seconds">,
+  { deadlines }: Pick<Metrics, "deadlines">,
   chain: () => Directory | undefined = () => undefined,
 ): Connections {
   const files = config.validatorTls;
   let material: Partial<TlsPems> = {};
   const renew = (texts: TlsPems) => {
     material = texts;
-    overdue.set({ file: "validators" }, certificateRenewalDeadline(texts.cert));
+    deadlines.set("validators", () => chainDeadlines({ kind: "swarm-certificate", party: "", name: "gateway" }, texts));
   };
   if (files) renew(readTls(files));
   const stopWatching = files && watchTlsFiles(() => files, renew, log);

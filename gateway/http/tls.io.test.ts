@@ -114,9 +114,22 @@ test("a missing certificate, or another authority's, is refused", async () => {
   expect(await post(await issueCertificate(await makeAuthority(), "CN=QSWADEFFXXX"))).toBe(403);
 });
 
-test("metrics report when the renewal of the certificate, or of a bank's authority, is overdue", async () => {
-  const { values } = await gateway.metrics.gateway_tls_overdue_timestamp_seconds.get();
-  const daysLeft = values.map(({ labels, value }) => [labels.file, Math.round((value - Date.now() / 1_000) / 86_400)]);
-  // Both live for a year, and the authority's lead is a twentieth of that.
-  expect(Object.fromEntries(daysLeft)).toEqual({ certificate: 363, "bank-authority": 347 });
+test("metrics have the deadlines of the gateway, of a bank's authority and of its caller, and none of a stranger", async () => {
+  // Forgets the callers of the other tests.
+  gateway.metrics.sightings.list(Date.now(), () => false);
+  await post(await issueCertificate(root, "CN=QSWADEFFXXX"));
+  await post(await issueCertificate(await makeAuthority(), "CN=QSWDSESSXXX"));
+  const due = (await gateway.metrics.scrape()).text.matchAll(
+    /^deadline.*kind="(.+)",party="(.*)",name.*"due"\} (\d+)$/gm,
+  );
+  const daysLeft = Object.fromEntries(
+    due.map(([, kind, party, time]) => [`${kind} ${party}`, Math.round((Number(time) - Date.now() / 1_000) / 86_400)]),
+  );
+  // All live for a year.
+  expect(daysLeft).toMatchObject({
+    "gateway-certificate ": 335,
+    "bank-authority QSWADEFFXXX": 275,
+    "bank-system QSWADEFFXXX": 335,
+  });
+  expect(daysLeft).not.toHaveProperty(["bank-system QSWDSESSXXX"]);
 });

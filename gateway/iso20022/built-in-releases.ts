@@ -26,6 +26,12 @@ const SCT_INST_REASONS = [
   ),
 ];
 
+/**
+ * The default of `schemeReleases.checkedUntil`. Schemes change their rules each November, and the releases below say
+ * nothing of that month in this year. Move it with each comparison of them with the schemes' announcements.
+ */
+export const RULES_CHECKED_UNTIL = "2027-11-01";
+
 export const BUILT_IN_RELEASES = {
   payments: [
     {

@@ -1,9 +1,10 @@
 /** The certificates with which an institution signs its business application headers. */
+
 import { X509Certificate } from "node:crypto";
 import type { Logger } from "pino";
+import { lastToExpire } from "../../lib/service/certificate-deadlines.ts";
 import { SIGNATURE_FORMS, type VerifySignature } from "../iso20022/signature/forms.ts";
 import type { GatewayConfig } from "./config.ts";
-import { certificateRenewalDeadline } from "./tls-certificate-reload.ts";
 
 type SignedHeaders = NonNullable<GatewayConfig["institutions"][number]["signedHeaders"]>;
 
@@ -36,9 +37,5 @@ export async function loadVerifier(settings: SignedHeaders, log: Logger, now: ()
   return (document) => verifySignedDocument(document, SIGNATURE_FORMS[settings.form], certificates, now());
 }
 
-/** Returns when the first institution's new certificate is overdue, seconds since the Unix epoch; else `Infinity`. */
-export function signingDeadline({ institutions }: GatewayConfig): number {
-  const deadlineOf = (settings: SignedHeaders) =>
-    Math.max(0, ...usableCertificates(settings).map((one) => certificateRenewalDeadline(one.toString())));
-  return Math.min(...institutions.flatMap(({ signedHeaders }) => (signedHeaders ? deadlineOf(signedHeaders) : [])));
-}
+/** Returns the validity of the usable certificate that lasts longest, since any one of them can sign. */
+export const signerValidity = (settings: SignedHeaders) => lastToExpire(usableCertificates(settings));

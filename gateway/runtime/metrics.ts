@@ -1,5 +1,8 @@
 /** The gateway's metrics: a table, from which the documentation is generated, and the instruments made from it. */
+
 import { Registry } from "prom-client";
+import { Sightings } from "../../lib/service/certificate-deadlines.ts";
+import { type Deadline, withDeadlines } from "../../lib/service/deadlines.ts";
 import { type Instruments, type MetricDefinition, registerMetrics, type Scrape } from "../../lib/service/metrics.ts";
 import { ENTRY_KINDS } from "../iso20022/message-table.ts";
 
@@ -122,11 +125,6 @@ export const metricTable = {
     type: "gauge",
     help: "1 for each of an institution's controls on the chain that does not permit this gateway's settings",
     labels: { bic: "open", control: ["zones", "screening", "webhooks", "headerSigners"] },
-  },
-  gateway_tls_overdue_timestamp_seconds: {
-    type: "gauge",
-    help: "When renewal of a certificate, for clients or for validators, or of a served bank's authority is overdue: its expiry stops payments",
-    labels: { file: ["certificate", "bank-authority", "validators", "signed-headers"] },
   },
   gateway_revocation_list_current: {
     type: "gauge",
@@ -267,9 +265,15 @@ export const metricTable = {
   },
 } as const satisfies Readonly<Record<string, MetricDefinition>>;
 
-export type Metrics = Instruments<typeof metricTable> & { readonly scrape: Scrape };
+export type Metrics = Instruments<typeof metricTable> & {
+  readonly scrape: Scrape;
+  /** What each part of the gateway reports as deadlines. A scrape calls them all. */
+  readonly deadlines: Map<"banks" | "listener" | "validators", () => readonly Deadline[]>;
+  /** The certificates of callers, screening services and webhooks. */
+  readonly sightings: Sightings;
+};
 
-/** Unlike in `createTableMetrics`, a gauge with labels has no series until it is set: a deadline of 0 would be overdue. */
+/** Unlike in `createTableMetrics`, a gauge with labels has no series until it is set. */
 export function createMetrics(): Metrics {
   const registry = new Registry();
   const { counters, gauges, histograms } = registerMetrics(registry, metricTable);
@@ -277,5 +281,8 @@ export function createMetrics(): Metrics {
   gauges.get("gateway_volume_free_ratio")!.remove();
   const instruments = Object.fromEntries([...counters, ...gauges, ...histograms]) as Instruments<typeof metricTable>;
   const scrape = async () => ({ contentType: registry.contentType, text: await registry.metrics() });
-  return { ...instruments, scrape };
+  const deadlines: Metrics["deadlines"] = new Map();
+  const sightings = new Sightings();
+  const list = () => [...deadlines.values().flatMap((each) => each()), ...sightings.list(Date.now())];
+  return { ...instruments, deadlines, sightings, scrape: withDeadlines(scrape, list) };
 }

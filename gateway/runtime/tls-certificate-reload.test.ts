@@ -8,7 +8,7 @@ import { issueCertificate, makeAuthority } from "../../lib/testing/certificates.
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { connectValidators } from "../chain/validator-client.ts";
 import { createMetrics } from "./metrics.ts";
-import { certificateRenewalDeadline, watchTlsFiles } from "./tls-certificate-reload.ts";
+import { watchTlsFiles } from "./tls-certificate-reload.ts";
 
 let folder: string;
 beforeEach(() => {
@@ -47,12 +47,14 @@ test("a complete renewal is applied; a partial one is not", async () => {
   }
 });
 
-test("metrics report when renewal of the client certificate for validators is overdue", async () => {
+test("metrics report when the client certificate for validators expires", async () => {
   const root = await makeAuthority();
   const { cert, key } = await issueCertificate(root, "CN=gateway");
   const validatorTls = { cert: put("cert", cert), key: put("key", key), ca: put("ca", root.cert) };
   const metrics = createMetrics();
   connectValidators({ validators: [], archives: [], validatorTls }, pino({ level: "silent" }), metrics).close();
-  const { values } = await metrics.gateway_tls_overdue_timestamp_seconds.get();
-  expect(values).toEqual([{ labels: { file: "validators" }, value: certificateRenewalDeadline(cert) }]);
+  const expiry = root.certificate.notAfter.getTime() / 1_000;
+  expect((await metrics.scrape()).text).toContain(
+    `"swarm-certificate",party="",name="gateway",stage="expiry"} ${expiry}`,
+  );
 });

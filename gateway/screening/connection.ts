@@ -29,7 +29,11 @@ function readIdentity(folder: string | undefined): ClientIdentity {
   };
 }
 
-export function connectService({ url, secretFolder, deadlineMs }: ScreeningConfig) {
+/** `onAnswer` gets the socket of each response. */
+export function connectService(
+  { url, secretFolder, deadlineMs }: ScreeningConfig,
+  onAnswer?: (socket: object) => void,
+) {
   const agent = createOutgoingAgent(new URL(url).protocol, {
     identity: () => readIdentity(secretFolder),
     authorityAdvice: "put it into `ca.crt` of the Secret that screening.secretName names",
@@ -44,6 +48,7 @@ export function connectService({ url, secretFolder, deadlineMs }: ScreeningConfi
   function send(body: string, timeoutMs: number): Promise<Reply> {
     const { promise, resolve } = Promise.withResolvers<Reply>();
     const outgoing = request(options, (response) => {
+      onAnswer?.(response.socket);
       response.on("error", (error) => fail(codeOf(error)));
       if (response.statusCode !== 200) return fail(`HTTP ${response.statusCode}`);
       const chunks: Buffer[] = [];

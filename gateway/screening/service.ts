@@ -58,7 +58,8 @@ export class ScreeningService {
     this.permit = permit;
     this.metrics = metrics;
     this.log = log;
-    this.connection = connectService(config);
+    const server = { kind: "screening-server", party: bic, name: "url" } as const;
+    this.connection = connectService(config, (socket) => metrics.sightings.noteServer(server, socket, Date.now()));
     for (const result of metricTable.gateway_screened_payments_total.labels.result)
       metrics.gateway_screened_payments_total.inc({ bic, result }, 0);
     metrics.gateway_screening_directory_timestamp_seconds.set({ bic }, 0);

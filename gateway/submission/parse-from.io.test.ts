@@ -76,5 +76,5 @@ test("each registered certificate counts while it is valid, and an unreadable on
   expect([await post(signed(old)), await post(signed(next))]).toEqual(["DS0B", "DS0D"]);
   await register(["not PEM"]);
   expect([await post(signed(next)), await post(sample("first-payment"))]).toEqual(["DS0B", "DS0A"]);
-  expect((await it.gateway.metrics.gateway_tls_overdue_timestamp_seconds.get()).values).toMatchObject([{ value: 0 }]);
+  expect(await it.metrics()).toContain(`"header-signer",party="${bic}",name="signedHeaders",stage="due"} 0\n`);
 });

@@ -97,7 +97,8 @@ test("requests all certificates, including the operator's, from the spec's issue
   expect(certificates.credentials(idOf(swarm))).toEqual(files);
   expect(certificates.credentials("bank/another")).toEqual({});
   // Existing Certificates are not written again, and the operator creates no authority of its own.
-  expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(Array(18).fill("get"));
+  // Eight of these read the Secrets, for their deadlines.
+  expect(fixture.server.requests.slice(before).map(({ verb }) => verb)).toEqual(Array(26).fill("get"));
   expect(fixture.server.objects.list("/v1/secrets", namespace).map((each) => textAt(each["metadata"], "name"))).toEqual(
     [own],
   );

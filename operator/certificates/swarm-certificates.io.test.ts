@@ -1,4 +1,5 @@
 /** Certificates over a real API server and real TLS, all in one process. */
+
 import { X509Certificate } from "node:crypto";
 import { connect, createServer } from "node:tls";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -20,6 +21,7 @@ import {
 } from "../kube/object-types-and-accessors.ts";
 import { createWriter } from "../kube/writer.ts";
 import { operatorSubject, tlsSecretOf, tlsSubjectOf } from "../objects/names.ts";
+import { createAuthority } from "./authority.ts";
 import { createCertificates } from "./swarm-certificates.ts";
 
 const day = 86_400_000;
@@ -192,4 +194,19 @@ test("a malformed CA key is never silently replaced", async () => {
     kind: "refused",
     message: "Secret default/authority holds no ECDSA P-256 key under `ca.key`: restore or remove it.",
   });
+});
+
+test("a certificate that a person has supplied keeps its deadline, while the operator's own move on", async () => {
+  const authority = await createAuthority({ subject: "CN=ours", validMs: 100 * day, now: () => now });
+  const { certificate } = await authority.issue({ subject: "CN=checkpoints", validMs: 365 * day });
+  const name = tlsSecretOf("quickstart", "checkpoint");
+  const stringData = { "tls.crt": certificate, "ca.crt": authority.certificate };
+  await create(secrets, { apiVersion: "v1", kind: "Secret", metadata: { name }, stringData });
+  const certificates = operator();
+  for (const days of [0, 80]) {
+    now += days * day;
+    await certificates.ensure(swarm, spec, writer());
+  }
+  const soon = certificates.deadlines(idOf(swarm)).filter(({ until }) => until < now + 21 * day);
+  expect(soon).toMatchObject([{ kind: "swarm-certificate", name }]);
 });

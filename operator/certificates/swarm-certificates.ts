@@ -6,6 +6,8 @@
  */
 
 import { X509Certificate } from "node:crypto";
+import { chainDeadlines } from "../../lib/service/certificate-deadlines.ts";
+import type { Deadline } from "../../lib/service/deadlines.ts";
 import type { TlsPems } from "../../lib/service/tls-files.ts";
 import { defaultGroup } from "../api/spec/gateway-groups.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
@@ -43,6 +45,7 @@ import {
 import type { Credentials } from "../observe/reports/connection.ts";
 import { type Authority, createAuthority, type IssuedCertificate, openAuthority } from "./authority.ts";
 import { type DesiredCertificate, ensureCertificates } from "./cert-manager.ts";
+import { readMountedDeadlines } from "./secret-deadlines.ts";
 
 export interface Certificates {
   /** Ensures that the swarm has certificates that are not about to expire. Rarely calls the API. `pods`: the swarm's. */
@@ -55,6 +58,8 @@ export interface Certificates {
   /** Removes a certificate that the spec no longer needs, by the name of its Secret. What others have made stays. */
   readonly withdraw: (swarm: StoredObject, secret: string, writer: Writer) => Promise<EnsureResult>;
   readonly forget: (swarm: ObjectId) => void;
+  /** Those of the operator's own certificate, and of what the swarm's pods mount, as `ensure` has last read it. */
+  readonly deadlines: (swarm: ObjectId) => readonly Deadline[];
   /** The operator's client credentials for a swarm's validators; empty until the first certificate was issued. */
   readonly credentials: (swarm: ObjectId) => ReturnType<Credentials>;
 }
@@ -90,6 +95,8 @@ export function createCertificates(options: CertificateOptions): Certificates {
   const lastChecks = new Map<ObjectId, { readonly uid: string; readonly request: string; readonly until: number }>();
   /** The operator's client credentials for swarms with an issuer of their own. */
   const issued = new Map<ObjectId, TlsPems>();
+  const mounted = new Map<ObjectId, { readonly deadlines: readonly Deadline[]; readonly readAt: number }>();
+  const credentials: Certificates["credentials"] = (swarm) => issued.get(swarm) ?? files?.() ?? own ?? {};
   let authority: Authority | undefined;
   let own: TlsPems | undefined;
 
@@ -112,7 +119,7 @@ export function createCertificates(options: CertificateOptions): Certificates {
       const validMs = (spec.tls.selfManaged?.validityDays ?? defaultValidityDays) * dayMs;
       const wanted = desiredCertificates(name, namespace, spec, pods).map((each) => withExtraNames(each, options));
       const { issuerRef } = spec.tls;
-      const request = JSON.stringify([wanted, validMs, issuerRef, spec.inheritedMetadata]);
+      const request = JSON.stringify([wanted, validMs, issuerRef, spec.inheritedMetadata, spec.outgoing]);
       const before = lastChecks.get(id);
       const now = clock.wall();
       const isOwnGood = issuerRef !== undefined || files !== undefined || (own && !needsRenewal(own.cert, now));
@@ -125,6 +132,12 @@ export function createCertificates(options: CertificateOptions): Certificates {
         : { own: undefined, outcome: await issueAll(wanted, { swarm, validMs, now }, writer) };
       if (client) issued.set(id, client);
       else if (!issuerRef) issued.delete(id);
+      // An issuer that fails is asked at every reconcile, which must not read all Secrets each time.
+      const last = mounted.get(id);
+      if (outcome.kind === "ensured" || !last || now >= last.readAt + recheckIntervalMs) {
+        const read = { namespace, names: wanted.map(({ secret }) => secret), outgoing: spec.outgoing };
+        mounted.set(id, { deadlines: await readMountedDeadlines(options, read, last?.deadlines ?? []), readAt: now });
+      }
       if (outcome.kind !== "ensured") return outcome;
       if (relabelled.kind !== "ensured") return relabelled;
       lastChecks.set(id, { uid, request, until: now + recheckIntervalMs });
@@ -134,8 +147,15 @@ export function createCertificates(options: CertificateOptions): Certificates {
     forget(swarm) {
       lastChecks.delete(swarm);
       issued.delete(swarm);
+      mounted.delete(swarm);
     },
-    credentials: (swarm) => issued.get(swarm) ?? files?.() ?? own ?? {},
+    credentials,
+    deadlines(swarm) {
+      const { cert, ca } = credentials(swarm);
+      const holder = { kind: "swarm-certificate", party: "", name: "operator" } as const;
+      const ofOperator = cert ? chainDeadlines(holder, { cert: String(cert), ca: String(ca) }) : [];
+      return [...ofOperator, ...(mounted.get(swarm)?.deadlines ?? [])];
+    },
   };
 
   async function withdraw(swarm: StoredObject, secret: string, writer: Writer): Promise<EnsureResult> {

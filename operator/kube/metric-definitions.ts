@@ -1,7 +1,9 @@
 /**
  * Table of all metrics of the operator. Both the prom-client objects and `docs/reference/operator-metrics.md` are made from it.
  */
+
 import { directions, linkStates } from "../../client/relay-status.ts";
+import { deadlineMetric } from "../../lib/service/deadlines.ts";
 import { describeLabels, type MetricDefinition } from "../../lib/service/metrics.ts";
 
 export interface MetricRow extends MetricDefinition {
@@ -151,6 +153,11 @@ export const metricTable = {
     unit: "",
     help: "1 for each netting agent that should be running.",
   },
+  deadline_timestamp_seconds: {
+    ...deadlineMetric,
+    labels: { swarm: "open", ...deadlineMetric.labels },
+    unit: "seconds",
+  },
   operator_open_proposals: {
     type: "gauge",
     labels: { swarm: "open" },
@@ -268,7 +275,7 @@ export const metricTable = {
 } as const satisfies Readonly<Record<string, MetricRow>>;
 
 const openLabels: Readonly<Record<string, string>> = {
-  kind: "a watched kind",
+  kind: "a watched kind, or one of deadline",
   lease: "`namespace/name`, one for each operator",
   swarm: "`namespace/name`",
   seat: "a seat",

@@ -80,6 +80,9 @@ export type DocumentRules = z.output<typeof documentRules>;
 
 /** Each release changes the rules that it names, from its first day on. */
 export const schemeReleases = z.strictObject({
+  checkedUntil: firstDay().describe(
+    "The day up to which you know that the schemes change no other rules, YYYY-MM-DD. The alert RenewalDue asks for the next check 60 days before it. Default: the day up to which this release knows that.",
+  ),
   payments: z
     .array(
       z.strictObject({

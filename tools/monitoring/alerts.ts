@@ -52,6 +52,18 @@ const groupReplicas = (state: "wanted" | "ready") =>
   `max by (swarm, group) (${of("operator_gateway_group_replicas", { state })})`;
 const noQuorum = of("operator_swarm_condition", { condition: "QuorumAvailable", status: ["False", "Unknown"] });
 
+const deadline = (stage: "due" | "urgent" | "expiry") =>
+  `min by (swarm, kind, party, name) (${of("deadline_timestamp_seconds", { stage })})`;
+/** The time of expiry of each deadline that has reached this stage. */
+const expiryOnce = (stage: "due" | "urgent") => `${deadline("expiry")} and ${deadline(stage)} < time()`;
+const aboutDeadline = {
+  summary: `Renew the {{ $labels.kind }} {{ $labels.name }}{{ with $labels.party }} of {{ . }}{{ end }}{{ with $labels.swarm }} at {{ . }}{{ end }}`,
+  description:
+    "It lasts until {{ $value | humanizeTimestamp }}. The page on upkeep says who renews each kind, and how.",
+};
+const signedUntil = of("audit_signed_until_timestamp_seconds");
+const noAuditor = of("operator_swarm_condition", { condition: "AuditSealed", status: "False" });
+
 export const alerts: readonly Alert[] = [
   {
     alert: "SwarmForked",
@@ -179,12 +191,18 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
     description: "Drains and restarts wait. The condition WrappingKeyAvailable says what to restore.",
   },
   {
-    alert: "GatewayCertificateOverdue",
+    alert: "ExpiryImminent",
     severity: "critical",
-    expr: `min by (swarm) (${of("gateway_tls_overdue_timestamp_seconds")}) < time()`,
+    expr: expiryOnce("urgent"),
     forMinutes: 15,
-    summary: `Payments will soon fail at the gateways of ${swarm}`,
-    description: "Their certificate, for clients or for validators, or a revocation list is about to expire.",
+    ...aboutDeadline,
+  },
+  {
+    alert: "RenewalDue",
+    severity: "warning",
+    expr: expiryOnce("due"),
+    forMinutes: 15,
+    ...aboutDeadline,
   },
   {
     alert: "RevocationListStale",
@@ -608,7 +626,10 @@ or max by (swarm) (${of("storage_remembered_ids")} / ${of("capacity_remembered_i
     alert: "AuditDayUnsigned",
     severity: "warning",
     // The limit is two days, so that the missing day ended a day ago.
-    expr: `time() - (max by (swarm) (${of("audit_signed_until_timestamp_seconds")}) > 0) > 172800`,
+    // An auditor who has never signed counts from two days after the swarm had their key and an archive.
+    expr: `time() - (max by (swarm) (${signedUntil}) > 0) > 172800
+or
+172800 * (max by (swarm) (${of("audit_trail_archive_seen")} offset 2d) == 1) unless on (swarm) max_over_time(${signedUntil}[2d]) > 0 unless on (swarm) max_over_time(${noAuditor}[2d])`,
     forMinutes: 15,
     summary: `No auditor has signed a day's totals of ${swarm}`,
     description: "The oldest unsigned day began {{ $value | humanizeDuration }} ago.",

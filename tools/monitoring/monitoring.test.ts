@@ -1,8 +1,10 @@
 /** Checks of dashboards, alerts and runbooks that the compiler cannot do. */
+
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Dashboard, Panel } from "@grafana/grafana-foundation-sdk/dashboard";
 import { describe, expect, test } from "vitest";
+import { deadlineKinds } from "../../lib/service/deadlines.ts";
 import { alerts } from "./alerts.ts";
 import { generateMonitoringFiles } from "./generated-files.ts";
 import { noData, toneColors } from "./verdict.ts";
@@ -23,6 +25,17 @@ test("every alert has its section in the runbooks, in the same order, and no oth
       after: text(forMinutes),
     })),
   );
+});
+
+test("the page on upkeep has a row with the notice, and a section, for each kind of deadline and no other", () => {
+  const page = readFileSync(join(import.meta.dirname, "../../docs/operations/upkeep.md"), "utf8");
+  const rows = [...page.matchAll(/^\| \[`([a-z-]+)`\]\(#\1\) \|.*\| (\d+) \| (\d+|never) \|$/gm)];
+  const notices = rows.map(([, kind, warn, page]) => [
+    kind,
+    { warnDays: Number(warn), pageDays: Number(page) || undefined },
+  ]);
+  expect(notices).toEqual(Object.entries(deadlineKinds));
+  expect([...page.matchAll(/^### `(.+)`$/gm)].map(([, kind]) => kind)).toEqual(Object.keys(deadlineKinds));
 });
 
 const files = generateMonitoringFiles();

@@ -425,6 +425,7 @@ export const fields: readonly FieldRow[] = [
     of: swarm,
     fields: [
       "gateway.institutions[].{profile,maxEntryBytes,screening.{deadlineMs,onOutage},signedHeaders.form,webhook.maxOpenRequests}",
+      "gateway.schemeReleases.checkedUntil",
       `gateway.schemeReleases.payments[].${release}`,
       "gateway.schemeReleases.payments[].rules.{timeLimitMs,maxPayments,currencies,maxAmount,chargeBearer,requiredElements,ibanCountries}",
       "gateway.schemeReleases.payments[].rules.{maxNameLength,maxAddressLines,addresses}",

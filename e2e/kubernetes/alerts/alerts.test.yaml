@@ -308,17 +308,24 @@ tests:
         eval_time: 3m
         exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWBUS33XXX, control: zones, severity: critical }, exp_annotations: { summary: "The control zones of QSWBUS33XXX does not permit a gateway's settings in b/q", description: "That gateway signs nothing for the bank, or does not call its webhook. Other banks are served.", runbook_url: "/d/swarm-runbooks?viewPanel=370619&section=banksettingsnotpermitted" } }]
 
-  - name: one of two gateways has an old certificate, and the revocation lists of another swarm are current
+  - name: one of two gateways sees a bank's old certificate
     interval: 30s
     input_series:
-      - { series: 'gateway_tls_overdue_timestamp_seconds{swarm="b/q",pod="a",file="certificate"}', values: 600x60 }
-      - { series: 'gateway_tls_overdue_timestamp_seconds{swarm="b/q",pod="b",file="certificate"}', values: 86400x60 }
-      - { series: 'gateway_tls_overdue_timestamp_seconds{swarm="b/r",pod="c",file="revocation-list"}', values: 86400x60 }
+      - { series: 'deadline_timestamp_seconds{swarm="b/q",pod="a",kind="bank-system",party="B",name="payments",stage="due"}', values: 600x120 }
+      - { series: 'deadline_timestamp_seconds{swarm="b/q",pod="a",kind="bank-system",party="B",name="payments",stage="urgent"}', values: 1800x120 }
+      - { series: 'deadline_timestamp_seconds{swarm="b/q",pod="a",kind="bank-system",party="B",name="payments",stage="expiry"}', values: 7200x120 }
+      - { series: 'deadline_timestamp_seconds{swarm="b/q",pod="b",kind="bank-system",party="B",name="payments",stage="due"}', values: 86400x120 }
+      - { series: 'deadline_timestamp_seconds{swarm="b/q",pod="b",kind="bank-system",party="B",name="payments",stage="urgent"}', values: 90000x120 }
+      - { series: 'deadline_timestamp_seconds{swarm="b/q",pod="b",kind="bank-system",party="B",name="payments",stage="expiry"}', values: 93600x120 }
     alert_rule_test:
-      - { alertname: GatewayCertificateOverdue, eval_time: 25m }
-      - alertname: GatewayCertificateOverdue
+      - { alertname: RenewalDue, eval_time: 25m }
+      - alertname: RenewalDue
         eval_time: 26m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: critical }, exp_annotations: { summary: Payments will soon fail at the gateways of b/q, description: "Their certificate, for clients or for validators, or a revocation list is about to expire.", runbook_url: "/d/swarm-runbooks?viewPanel=120802&section=gatewaycertificateoverdue" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, kind: bank-system, party: B, name: payments, severity: warning }, exp_annotations: { summary: Renew the bank-system payments of B at b/q, description: "It lasts until 1970-01-01 02:00:00 +0000 UTC. The page on upkeep says who renews each kind, and how.", runbook_url: "/d/swarm-runbooks?viewPanel=279461&section=renewaldue" } }]
+      - { alertname: ExpiryImminent, eval_time: 45m }
+      - alertname: ExpiryImminent
+        eval_time: 46m
+        exp_alerts: [{ exp_labels: { swarm: b/q, kind: bank-system, party: B, name: payments, severity: critical }, exp_annotations: { summary: Renew the bank-system payments of B at b/q, description: "It lasts until 1970-01-01 02:00:00 +0000 UTC. The page on upkeep says who renews each kind, and how.", runbook_url: "/d/swarm-runbooks?viewPanel=179901&section=expiryimminent" } }]
 
   - name: one gateway gets no new revocation list of one bank, whose last one ends in two days and 70 minutes
     interval: 1m
@@ -588,13 +595,17 @@ tests:
       - { series: 'audit_signed_until_timestamp_seconds{swarm="b/q",seat="ann"}', values: 60x730 }
       # This process has restarted since, and knows of no signed day.
       - { series: 'audit_signed_until_timestamp_seconds{swarm="b/q",seat="bob"}', values: 0x730 }
+      # This swarm's auditor has never signed.
+      - { series: 'audit_trail_archive_seen{swarm="b/s",seat="ann"}', values: 1x730 }
       # This swarm has no auditor.
+      - { series: 'audit_trail_archive_seen{swarm="b/r",seat="ann"}', values: 1x730 }
+      - { series: 'operator_swarm_condition{swarm="b/r",condition="AuditSealed",status="False"}', values: 1x730 }
       - { series: 'audit_signed_until_timestamp_seconds{swarm="b/r",seat="ann"}', values: 0x730 }
     alert_rule_test:
       - { alertname: AuditDayUnsigned, eval_time: 48h10m }
       - alertname: AuditDayUnsigned
         eval_time: 48h20m
-        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "No auditor has signed a day's totals of b/q", description: "The oldest unsigned day began 2d 0h 19m 0s ago.", runbook_url: "/d/swarm-runbooks?viewPanel=184834&section=auditdayunsigned" } }]
+        exp_alerts: [{ exp_labels: { swarm: b/q, severity: warning }, exp_annotations: { summary: "No auditor has signed a day's totals of b/q", description: "The oldest unsigned day began 2d 0h 19m 0s ago.", runbook_url: "/d/swarm-runbooks?viewPanel=184834&section=auditdayunsigned" } }, { exp_labels: { swarm: b/s, severity: warning }, exp_annotations: { summary: "No auditor has signed a day's totals of b/s", description: "The oldest unsigned day began 2d 0h 0m 0s ago.", runbook_url: "/d/swarm-runbooks?viewPanel=184834&section=auditdayunsigned" } }]
 
   - name: the operator leads, ends, and another takes over after a while
     interval: 30s

@@ -1,5 +1,5 @@
 /** One date for this process, which runs the operator, and for all that it starts. */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Clock, systemClock } from "../../../operator/kube/clock.ts";
 
@@ -27,3 +27,9 @@ export const impatientClock: Clock = {
   ...systemClock,
   after: (ms, call) => systemClock.after(ms > 30_000 && ms < 60_000 ? 1_000 : ms, call),
 };
+
+/** Has every process do now what it does once a minute, such as reloading its certificates. */
+export function passMinute(): void {
+  const file = process.env["CLOCK_SHIFT_FILE"]!;
+  writeFileSync(file, readFileSync(file));
+}

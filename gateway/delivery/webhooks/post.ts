@@ -13,6 +13,8 @@ export interface Webhook {
   readonly url: string;
   /** Holds secrets of the form `whsec_<base64>`. Each one signs, so that a receiver can rotate them. */
   readonly secretFile: string;
+  /** Gets the socket of each response. */
+  readonly onAnswer?: (socket: object) => void;
 }
 
 export interface WebhookMessage {
@@ -96,6 +98,7 @@ async function send(
   outgoing.on("error", () => {});
   Readable.from(message.body).pipe(outgoing);
   const [response] = (await once(outgoing, "response", { signal })) as [IncomingMessage];
+  webhook.onAnswer?.(response.socket);
   return readResponse(response, maxBytes);
 }
 

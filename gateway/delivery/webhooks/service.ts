@@ -161,7 +161,10 @@ export class Webhooks {
 
   private receiverAt(url: string, bank: Omit<Receiver, "url" | "refusal">): Receiver {
     const { permit } = this.options.institutions.get(bank.bic)!;
-    return { ...bank, url, refusal: () => permit().pushingRefusal(url) };
+    // The rest of a URL may hold a secret. A bank has at most two hosts.
+    const server = { kind: "webhook-server", party: bank.bic, name: new URL(url).host } as const;
+    const onAnswer = (socket: object) => this.options.metrics.sightings.noteServer(server, socket, Date.now());
+    return { ...bank, url, onAnswer, refusal: () => permit().pushingRefusal(url) };
   }
 
   private push(until: AbortSignal) {

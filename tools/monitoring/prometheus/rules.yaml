@@ -135,15 +135,24 @@ groups:
           summary: "Validators of {{ $labels.swarm }} may not start again: their wrapping key is missing, wrong or unreachable"
           description: Drains and restarts wait. The condition WrappingKeyAvailable says what to restore.
           runbook_url: /d/swarm-runbooks?viewPanel=371208&section=wrappingkeyunavailable
-      - alert: GatewayCertificateOverdue
-        expr: min by (swarm) (gateway_tls_overdue_timestamp_seconds) < time()
+      - alert: ExpiryImminent
+        expr: min by (swarm, kind, party, name) (deadline_timestamp_seconds{stage="expiry"}) and min by (swarm, kind, party, name) (deadline_timestamp_seconds{stage="urgent"}) < time()
         for: 15m
         labels:
           severity: critical
         annotations:
-          summary: Payments will soon fail at the gateways of {{ $labels.swarm }}
-          description: Their certificate, for clients or for validators, or a revocation list is about to expire.
-          runbook_url: /d/swarm-runbooks?viewPanel=120802&section=gatewaycertificateoverdue
+          summary: Renew the {{ $labels.kind }} {{ $labels.name }}{{ with $labels.party }} of {{ . }}{{ end }}{{ with $labels.swarm }} at {{ . }}{{ end }}
+          description: It lasts until {{ $value | humanizeTimestamp }}. The page on upkeep says who renews each kind, and how.
+          runbook_url: /d/swarm-runbooks?viewPanel=179901&section=expiryimminent
+      - alert: RenewalDue
+        expr: min by (swarm, kind, party, name) (deadline_timestamp_seconds{stage="expiry"}) and min by (swarm, kind, party, name) (deadline_timestamp_seconds{stage="due"}) < time()
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Renew the {{ $labels.kind }} {{ $labels.name }}{{ with $labels.party }} of {{ . }}{{ end }}{{ with $labels.swarm }} at {{ . }}{{ end }}
+          description: It lasts until {{ $value | humanizeTimestamp }}. The page on upkeep says who renews each kind, and how.
+          runbook_url: /d/swarm-runbooks?viewPanel=279461&section=renewaldue
       - alert: RevocationListStale
         expr: min by (swarm, bic, authority) (gateway_revocation_list_current) == 0
         for: 60m
@@ -592,7 +601,10 @@ groups:
           description: In {{ $value | humanizeDuration }} its oldest records will be deleted, although no other copy of them exists.
           runbook_url: /d/swarm-runbooks?viewPanel=909103&section=audittrailnotarchived
       - alert: AuditDayUnsigned
-        expr: time() - (max by (swarm) (audit_signed_until_timestamp_seconds) > 0) > 172800
+        expr: |-
+          time() - (max by (swarm) (audit_signed_until_timestamp_seconds) > 0) > 172800
+          or
+          172800 * (max by (swarm) (audit_trail_archive_seen offset 2d) == 1) unless on (swarm) max_over_time(audit_signed_until_timestamp_seconds[2d]) > 0 unless on (swarm) max_over_time(operator_swarm_condition{condition="AuditSealed",status="False"}[2d])
         for: 15m
         labels:
           severity: warning

@@ -111,6 +111,7 @@ function swarmVariants({ editors, editorsPlain }: Addresses, signer: string): re
     { "gateway.institutions.1": { bic: stockholm, webhook: { url: editorsPlain, requestsUrl: editorsPlain } } },
     {
       "gateway.schemeReleases": {
+        checkedUntil: "2028-11-01",
         payments: [{ scheme: "Instant", ...release, rules: {} }],
         profiles: [{ scheme: "T2", ...release, rules: { reasonCodes: [{ code: "MS03" }] } }],
       },

@@ -6,6 +6,7 @@
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
 import { rangeLeaves } from "../../protocol/ledger/proofs/block-range.ts";
 import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
+import { decodeFinalBlocks, encodeFinalBlocks } from "../../protocol/ledger/proofs/final-blocks.ts";
 import { parseHandoverSet, trustedSetOf } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { ArchiveDamageError, type BlobReader } from "./blobs.ts";
 import { type HeightSpan, type Place, readMissing, readPrivates, walkCatalog } from "./catalog.ts";
@@ -13,7 +14,7 @@ import type { ArchiveHead, Heads } from "./head.ts";
 import { type DataKeys, type PrivateWriter, readPrivateChunk } from "./personal-data.ts";
 import { readArchivedRange } from "./queries.ts";
 import { hasExpired } from "./retention.ts";
-import type { ArchiveSnapshot } from "./snapshot.ts";
+import { type ArchiveSnapshot, segmentAt } from "./snapshot.ts";
 import type { FetchedRange, FollowerState } from "./sources.ts";
 
 export interface OtherDestination {
@@ -44,7 +45,11 @@ export async function copyNextRange(
   if (decoded.kind === "refused") throw new ArchiveDamageError(`with block ${state.height + 1}`, "cannot be copied");
   const range = decoded.value;
   const trusted = trustedSetOf(parseHandoverSet(newest)!, newest.header);
-  return { range, height: range.last, leaves: rangeLeaves(range), trusted, handovers, directory, response };
+  // The other's range may begin earlier.
+  const stored = decodeFinalBlocks(await other.blobs.bytes((await segmentAt(other, range.first)).range.finalBlocks));
+  const finalBlocks = encodeFinalBlocks((stored ?? []).filter(({ block }) => block.header.height >= range.first));
+  const proven = { range, height: range.last, leaves: rangeLeaves(range) };
+  return { ...proven, trusted, handovers, directory, response: { ...response, finalBlocks } };
 }
 
 /** Copies the private payloads of these heights, unless erased or expired. Returns those that the other lacks too. */

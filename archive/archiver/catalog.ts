@@ -43,11 +43,17 @@ export interface LocatedChunk extends Pick<PrivateChunk, "first" | "last"> {
   readonly within?: { readonly nonce: string; readonly start: number };
 }
 
+/** A stored block range. */
+export interface RangeSpan extends HeightSpan {
+  /** Its headers, bodies and certificates, for a restore (`protocol/ledger/proofs/final-blocks.ts`). */
+  readonly finalBlocks: BlobRef;
+}
+
 /** What one commit added. A segment never crosses the end of an era. */
 export interface Segment {
   /** Number of the head that added it. */
   readonly sequence: number;
-  readonly ranges: readonly HeightSpan[];
+  readonly ranges: readonly RangeSpan[];
   /** JSON list of each `PrivateChunk`, with those that were supplied later. */
   readonly privates: BlobRef;
   /** JSON: how many entries each account has had before and after it (`lists/writer.ts`). */

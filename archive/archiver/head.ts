@@ -96,14 +96,14 @@ export const headKey = (chainId: string, sequence: number): string =>
 
 const maxHeadBytes = 4 << 20;
 
-/** `shape` is that of the key after the prefix. */
-async function firstKey(store: ObjectStore, prefix: string, shape = /^/): Promise<string | undefined> {
-  for await (const { key } of store.list(prefix)) if (shape.test(key.slice(prefix.length))) return key;
-  return undefined;
-}
-
 /** An object of another name is no head, and under Object Lock nobody could remove it. */
 const headName = /^\d{3}(\/\d{3}){3}$/;
+
+/** Yields the keys of a chain's heads, newest first. */
+export async function* listHeadKeys(store: ObjectStore, chainId: string): AsyncGenerator<string> {
+  const prefix = `${archiveFolder(chainId)}/heads/`;
+  for await (const { key } of store.list(prefix)) if (headName.test(key.slice(prefix.length))) yield key;
+}
 
 const signedBytes = (key: string, body: Uint8Array) =>
   concat(Buffer.from(`validator-swarm/v1/archive-head/${key}`), body);
@@ -118,12 +118,14 @@ export interface SignedHead extends ArchiveHead {
  * or `StoreError`.
  */
 export async function loadHead(store: ObjectStore, chainId: string): Promise<SignedHead | undefined> {
-  const heads = `${archiveFolder(chainId)}/heads/`;
-  const key = await firstKey(store, heads, headName);
-  if (key === undefined) {
-    if ((await firstKey(store, `${archiveFolder(chainId)}/blocks/`)) === undefined) return undefined;
-    throw new ArchiveDamageError(heads, "is missing");
-  }
+  for await (const key of listHeadKeys(store, chainId)) return readHead(store, chainId, key);
+  for await (const _ of store.list(`${archiveFolder(chainId)}/blocks/`))
+    throw new ArchiveDamageError(`${archiveFolder(chainId)}/heads/`, "is missing");
+  return undefined;
+}
+
+/** Reads one head, whoever signed it. Rejects with `ArchiveDamageError` or `StoreError`. */
+export async function readHead(store: ObjectStore, chainId: string, key: string): Promise<SignedHead> {
   const bytes = (await store.get(key, maxHeadBytes)) ?? new Uint8Array(0);
   const signer = bytes.subarray(0, 32);
   const signature = bytes.subarray(32, 96);

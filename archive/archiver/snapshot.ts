@@ -26,7 +26,7 @@ import type { VerifierClock } from "../../protocol/ledger/proofs/trust-anchor.ts
 import { eraBlocks, type HistoryPath, indexInEra } from "../../protocol/ledger/trees/receipt-history-tree.ts";
 import { provesComponent } from "../../protocol/ledger/trees/state-root.ts";
 import { ArchiveDamageError, type BlobReader, type BlobRef, createLoader, expandBlob } from "./blobs.ts";
-import { type CatalogEntry, type FoundSegment, type HeightSpan, walkCatalog } from "./catalog.ts";
+import { type CatalogEntry, type FoundSegment, type HeightSpan, type RangeSpan, walkCatalog } from "./catalog.ts";
 import type { ArchiveHead } from "./head.ts";
 
 export interface ArchiveSnapshot {
@@ -57,7 +57,7 @@ export const findSegment = async ({ blobs, head }: Stored, matches: (entry: Cata
 export async function segmentAt(
   stored: Stored,
   height: number,
-): Promise<FoundSegment & { readonly range: HeightSpan }> {
+): Promise<FoundSegment & { readonly range: RangeSpan }> {
   const segment = await findSegment(stored, ({ last }) => last >= height);
   const range = segment?.ranges.find(({ first, last }) => first <= height && height <= last);
   if (!segment || !range) throw new ArchiveDamageError(`head ${stored.head.sequence}`, `lacks block ${height}`);

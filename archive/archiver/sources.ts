@@ -14,7 +14,7 @@ import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { messageHash } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../protocol/codec/private-payload.ts";
-import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
+import { type FollowedChain, timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import { type ProvenRange, verifyRange } from "../../protocol/ledger/proofs/block-range.ts";
 import { maxRangeBytes, type RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
@@ -26,6 +26,7 @@ import { provesComponent } from "../../protocol/ledger/trees/state-root.ts";
 import type { GetBlockRangeResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type TrailSource, trailReaderOf } from "../checkpoint/validator-checkpoint-reader.ts";
 import { decidedPayments } from "./block-contents.ts";
+import { areBlocksOfRange } from "./final-blocks.ts";
 import { ownedItems, type PrivateWriter } from "./personal-data.ts";
 import type { MessageUse } from "./remote-payloads.ts";
 import { hasAlteredSignature } from "./second-signatures.ts";
@@ -69,7 +70,7 @@ export interface FollowerState {
 
 export interface FetchedRange extends FollowerState, Omit<ProvenRange, "kind"> {
   readonly directory: ProvenDirectory;
-  readonly response: Pick<GetBlockRangeResponse, "range" | "directory" | "directoryPath">;
+  readonly response: Pick<GetBlockRangeResponse, "range" | "directory" | "directoryPath" | "finalBlocks">;
 }
 
 /** Returns the verified range, or the reason to refuse it. */
@@ -112,6 +113,7 @@ export async function fetchNextRange(
   state: FollowerState,
   anchor: TrustAnchor,
   patienceMs = timeoutMs,
+  hasFinalBlocks?: (fetched: FetchedRange) => boolean,
 ): Promise<FetchedRange | undefined> {
   // An archiver without validators only serves.
   if ([...sources].length === 0) return undefined;
@@ -120,6 +122,7 @@ export async function fetchNextRange(
     fromHeight: BigInt(first),
     fromEpoch: BigInt(state.trusted.config.epoch),
     knownDirectory: state.directory?.leaf ?? new Uint8Array(0),
+    withFinalBlocks: hasFinalBlocks !== undefined,
   };
   const result = await fetchRange(sources, {
     requests: [request],
@@ -127,12 +130,36 @@ export async function fetchNextRange(
     async verify(response) {
       const checked = checkResponse(response, state, anchor);
       if (typeof checked === "string") return checked;
-      return (await hasAlteredSignature(checked.range.blocks)) ? "a second signature is invalid" : checked;
+      if (await hasAlteredSignature(checked.range.blocks)) return "a second signature is invalid";
+      return hasFinalBlocks?.(checked) === false ? "its final blocks are not certified" : checked;
     },
   });
   if (result.kind === "proven") return result.range;
   if (result.kind === "not-yet") return undefined;
   throw new NoSourceError(`no validator serves block ${first} (${result.detail})`, result.keptFrom);
+}
+
+/**
+ * Like `fetchNextRange`, with the range's final blocks. If no validator can prove those, the range is still archived,
+ * because payments would stop otherwise. A replay checks them for itself.
+ */
+export async function fetchRangeToArchive(
+  sources: Iterable<ArchiveSource>,
+  state: FollowerState,
+  chain: FollowedChain,
+  onProblem: (message: string) => void,
+): Promise<FetchedRange | undefined> {
+  let unproven: FetchedRange | undefined;
+  function hasFinalBlocks(fetched: FetchedRange): boolean {
+    if (areBlocksOfRange(fetched.response.finalBlocks, fetched.range, fetched.handovers, chain)) return true;
+    unproven ??= fetched;
+    return false;
+  }
+  return fetchNextRange(sources, state, chain.anchor, timeoutMs, hasFinalBlocks).catch((error: unknown) => {
+    if (!unproven || !(error instanceof NoSourceError)) throw error;
+    onProblem(`no validator proves the headers from block ${state.height + 1} on, so a restore may stop there: take a checkpoint`);
+    return unproven;
+  });
 }
 
 /** Returns the messages that have a private payload. `zones`: the chain's residency zones. */

@@ -99,6 +99,7 @@ export async function verifyArchive(options: ArchiveVerification): Promise<Archi
     await checkLists(segment).catch(note);
     const privates = (await readPrivates(blobs, segment).catch(note)) ?? [];
     const others = [segment.leaves, segment.proof, segment.counters, ...privates.map(({ ref }) => ref)];
+    others.push(...segment.ranges.map(({ finalBlocks }) => finalBlocks));
     while (others.length > 0)
       await mapConcurrently(others.splice(0, storeConcurrency), (ref) => blobs.raw(ref).catch(note));
     onProgress?.(segment.last, head.height);

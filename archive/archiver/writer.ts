@@ -45,6 +45,7 @@ import {
   type FollowerState,
   fetchFromOwnSite,
   fetchNextRange,
+  fetchRangeToArchive,
   messagesWithPayload,
   NoSourceError,
 } from "./sources.ts";
@@ -160,7 +161,7 @@ async function appendFromValidators(context: WriterContext, head: ArchiveHead): 
   const { chain, sources, other } = context;
   try {
     return await appendSegment(context, head, {
-      nextRange: (state) => fetchNextRange(sources, state, chain.anchor),
+      nextRange: (state) => fetchRangeToArchive(sources, state, chain, context.onProblem),
       async storePayloads(fetched, writer) {
         const missing: (readonly Place[])[] = [];
         for (const each of fetched) missing.push(await fetchPrivatePayloads(context, each, writer));
@@ -225,6 +226,7 @@ async function appendSegment(context: WriterContext, head: ArchiveHead, origin: 
     last,
     institutions: blocks.some(concernsBanks) ? "1" : "0",
     ref: pack.add(response.range),
+    finalBlocks: pack.add(response.finalBlocks),
   }));
   const era = await eraSoFar(blobs, head, oldest.range);
   const { privates, missing } = await storePrivatePayloads(context, head, origin, fetched);

@@ -27,9 +27,14 @@ const schema = z.strictObject({
     .describe("Validators to ask. Each identity on a seat has an audit trail of its own."),
   tls: tlsFiles.optional().describe("Client certificate for the validators, as paths of PEM files."),
   destination: destinationSchema.describe("Store for checkpoints: exactly one of `directory` and `s3`."),
+  archives: z
+    .array(destinationSchema)
+    .max(4)
+    .default([])
+    .describe("Destinations of the chain's archive, whose blocks `replay`, `check` and `restore` execute."),
   scratch: path.describe("Folder for scratch volumes."),
   result: path.optional().describe("File for the outcome in JSON; absent: the log only."),
-  height: count.default(0).describe("Height of the checkpoint; 0: the newest."),
+  height: count.default(0).describe("Height of the checkpoint, or the highest that `replay` may reach; 0: the newest."),
   notBelow: count.default(0).describe("A checkpoint below this height is stale."),
   replay: z
     .int()
@@ -52,9 +57,9 @@ const schema = z.strictObject({
       "Keys of on-demand checkpoints' manifests: kept whatever their age, and not counted towards `retention`.",
     ),
   drop: z.array(manifestKey).max(10_000).default([]).describe("Keys of manifests to remove, whatever their age."),
-  manifest: manifestKey.optional().describe("Key of the manifest to verify or to restore from."),
+  manifest: manifestKey.optional().describe("Key of the manifest to verify or to restore from. A restore without it takes the newest that is early enough."),
   manifestDigest: hash.optional().describe("SHA-256 of the manifest, hexadecimal."),
-  genesis: path.optional().describe("File from `swarm site found --from`, for `check`."),
+  genesis: path.optional().describe("A restore's file from `swarm site found`, for `check`."),
   restore: z
     .strictObject({
       height: z.int().min(1).describe("The state's height."),
@@ -86,8 +91,9 @@ export const checkpointProgram: Program<CheckpointConfig> = {
     prune: "Remove old checkpoints, never the last verified one.",
     list: "Print one line of JSON for each checkpoint, ascending by height.",
     try: "Write, read, lock and delete a small object under `preflight/`. With `manifest`, only read that.",
-    check: "Try `genesis` and its corrections on the one that `manifest` names.",
-    restore: "Give the members of a restored chain the state of the one that `manifest` names.",
+    replay: "Execute the blocks of `archives` on a checkpoint, and print how far a restore gets as one line of JSON.",
+    check: "Try `genesis` and its corrections on the state that it names.",
+    restore: "Give the members of a restored chain the state that `restore` names.",
   },
   schema,
 };

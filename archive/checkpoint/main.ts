@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { fromConfigFile, type Invocation } from "../../lib/service/arguments.ts";
 import { ExitError, exitCodes, UsageError } from "../../lib/service/exit.ts";
 import { runService, type Service } from "../../lib/service/run.ts";
-import { encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
+import { describeReached, encodeOutcome, type RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { openDestination } from "../stores/destination.ts";
 import { tryStore } from "../stores/trial.ts";
 import {
@@ -19,6 +19,7 @@ import {
 } from "./backup-run.ts";
 import { type CheckpointConfig, checkpointProgram } from "./config.ts";
 import { checkGenesis } from "./genesis-check.ts";
+import { findRestorePoint } from "./replay.ts";
 import { type RestoreOptions, restoreChain } from "./restore.ts";
 import { type ListedCheckpoint, listCheckpoints } from "./retention.ts";
 import { createValidatorSource } from "./validator-checkpoint-reader.ts";
@@ -37,6 +38,12 @@ const commands: Readonly<Record<string, Command>> = {
   },
   prune: runPruning,
   trails: runTrailArchival,
+  replay: async (options) => {
+    const outcome = await findRestorePoint(options);
+    const { reached } = outcome;
+    if (reached) process.stdout.write(`${JSON.stringify({ ...reached, message: describeReached(reached) })}\n`);
+    return outcome;
+  },
   restore: restoreChain,
   check: checkGenesis,
   try: async (options) => {
@@ -61,32 +68,36 @@ function openClients(config: CheckpointConfig, signal: AbortSignal) {
   try {
     const validators = config.validators.map(({ identity, url }) => createValidatorSource(identity, url, config.tls));
     const store = openDestination(config, signal);
-    return { store, validators };
+    const archives = config.archives.map((destination) => openDestination({ destination }, signal));
+    return { store, archives, validators };
   } catch (error) {
     throw new UsageError(`a file that the configuration names: ${(error as Error).message}`);
   }
 }
 
 async function run({ command, config }: Invocation<CheckpointConfig>, { log, signal }: Service): Promise<void> {
-  const { store, validators } = openClients(config, signal);
+  const { store, archives, validators } = openClients(config, signal);
   const writeOutcome = (outcome: RunOutcome) => {
     if (config.result !== undefined) writeFileSync(config.result, encodeOutcome(outcome));
   };
   let lastLoggedAt = 0;
+  /** Logs at most once a second. */
+  function logProgress(progress: object): void {
+    if (Date.now() - lastLoggedAt < 1_000) return;
+    lastLoggedAt = Date.now();
+    log.info(progress, "progress");
+  }
   const outcome = await catchStoreError(
     commands[command]!({
       config,
       store,
+      archives,
       sources: validators,
       members: validators,
       trailSources: validators,
       now: Date.now,
-      onProgress: (progress) => {
-        // Progress is logged at most once a second.
-        if (Date.now() - lastLoggedAt < 1_000) return;
-        lastLoggedAt = Date.now();
-        log.info(progress, "progress");
-      },
+      onProgress: logProgress,
+      onHeight: (height, last) => logProgress({ step: "replaying", height, last }),
       onProblem: ({ reason, message }) => log.warn({ reason, problem: message }, "problem"),
       onStep: writeOutcome,
       signal,
@@ -99,7 +110,7 @@ async function run({ command, config }: Invocation<CheckpointConfig>, { log, sig
 
 await runService({
   configure: fromConfigFile(checkpointProgram),
-  // Standard output is for what `list` prints.
+  // Standard output is for what `list` and `replay` print.
   log: () => ({ fields: { name: "checkpoint" }, destination: process.stderr.fd }),
   run,
 });

@@ -25,10 +25,34 @@ const written = z.object({
   completedAt: count,
 });
 
+/** The newest state that a checkpoint and the archive lead to, and whose root a quorum has signed. */
+export const reachedSchema = z.object({
+  chainId: digest,
+  height: count,
+  stateRoot: digest,
+  /** Time of the block at that height, ms since the Unix epoch. */
+  time: count,
+  checkpointHeight: count,
+  /** The last block that an archive claims to have; 0 if none was found. */
+  archiveHeight: count,
+  /** What was wrong with the archives; "" if nothing. */
+  problems: z.string(),
+});
+export type Reached = z.infer<typeof reachedSchema>;
+
+/** Says in sentences how far a restore will get. */
+export function describeReached({ height, time, checkpointHeight, archiveHeight, problems }: Reached): string {
+  const replayed = `the checkpoint of height ${checkpointHeight}, and ${height - checkpointHeight} blocks of the archive`;
+  const left = archiveHeight > height ? ` It leaves out the archive's blocks up to ${archiveHeight}.` : "";
+  const warning = problems === "" ? "" : ` Warning: ${problems}.`;
+  return `The restore reaches block ${height}, of ${new Date(time).toISOString()}: ${replayed}.${left}${warning}`;
+}
+
 const failure = z.object({ reason: z.string().max(64), message: z.string().max(1_024) });
 
 const outcomeSchema = z.object({
   written: written.optional(),
+  reached: reachedSchema.optional(),
   verification: z.object({ verifiedAt: count, replayedTo: count, stateRoot: digest }).optional(),
   pruned: z.object({ manifests: count, chunks: count, held: count, kept: count }).optional(),
   /** Number of audit trails stored, and their new files and bytes. */
@@ -42,9 +66,10 @@ export type RunOutcome = z.infer<typeof outcomeSchema>;
 const maxMessageLength = 1_024;
 
 export function encodeOutcome(outcome: RunOutcome): string {
-  const { failure: why } = outcome;
+  const { failure: why, reached } = outcome;
   const cut = why && { ...why, message: why.message.slice(0, maxMessageLength) };
-  return JSON.stringify({ ...outcome, ...(cut && { failure: cut }) });
+  const short = reached && { ...reached, problems: reached.problems.slice(0, maxMessageLength) };
+  return JSON.stringify({ ...outcome, ...(cut && { failure: cut }), ...(short && { reached: short }) });
 }
 
 /** Returns undefined when the text is not a valid outcome. */

@@ -161,6 +161,7 @@ export interface RangeQuery {
   /** Leaf of the directory that the reader has; empty if none. */
   readonly knownDirectory: Uint8Array;
   readonly withEarlierGeneses?: boolean;
+  readonly withFinalBlocks?: boolean;
   /** Asks for proven balances instead of a range. */
   readonly balances?: boolean;
 }
@@ -171,6 +172,8 @@ export interface RangeResult extends DirectoryProof {
   readonly handovers: Uint8Array[];
   /** Only the archive has them. */
   readonly earlierGeneses?: Uint8Array[];
+  /** Only validators have them. */
+  readonly finalBlocks?: Uint8Array;
 }
 
 /** Canonical bytes (docs/reference/formats.md, Proven balances). */

@@ -9,8 +9,9 @@ import {
   hasReceipts,
   type RangeBlock,
 } from "../../../protocol/ledger/proofs/block-range-codec.ts";
+import { encodeFinalBlocks, type FinalBlock, maxTrailingBlocks } from "../../../protocol/ledger/proofs/final-blocks.ts";
 import { encodeBalances } from "../../../protocol/ledger/proofs/proven-balances.ts";
-import { encodeHandover } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import { encodeHandover, type Handover } from "../../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { encodeGenesis } from "../../../protocol/ledger/state/genesis.ts";
 import { eraEndOf } from "../../../protocol/ledger/trees/receipt-history-tree.ts";
 import { baseHeight } from "../chain/open-ledger.ts";
@@ -59,7 +60,29 @@ export function createRangeQueries(
     };
   }
 
-  async function blockRange({ first, fromEpoch, knownDirectory }: RangeQuery): Promise<RangeResult | undefined> {
+  /**
+   * Returns the blocks from `first` to the signed header, if that is near, and otherwise to the first one above `last`
+   * that has a certificate of its own and names a root from `last` on. Undefined if they are not all durable yet.
+   */
+  async function readFinalBlocks(first: number, last: number, signed: Omit<Handover, "set" | "setPath">) {
+    const isNear = signed.header.height <= last + maxTrailingBlocks;
+    const blocks: FinalBlock[] = [];
+    for (let at = first; at <= last + maxTrailingBlocks; at++) {
+      await clock.yield();
+      const final = await store.finalBlock(toHeight(at));
+      if (!final) return undefined;
+      const { block } = final;
+      const isSigned = at === signed.header.height;
+      const finalization = isSigned ? signed.finalization : final.finalization;
+      const isOwn = finalization.block === block.hash;
+      blocks.push(isOwn ? { block, finalization } : { block });
+      if (isNear ? isSigned : isOwn && block.header.rootHeight >= last) break;
+    }
+    return encodeFinalBlocks(blocks);
+  }
+
+  async function blockRange(query: RangeQuery): Promise<RangeResult | undefined> {
+    const { first, fromEpoch, knownDirectory } = query;
     const end = Math.min(eraEndOf(first), settlement.height, proofs.settledHeader(fromEpoch)?.header.rootHeight ?? 0);
     if (end < first) return undefined;
     const blocks: RangeBlock[] = [];
@@ -80,7 +103,10 @@ export function createRangeQueries(
     if (!state || !firstPath || !directory) throw new BlockPrunedError(eraEndOf(first) + 1);
     const genesis = first === baseHeight(chain) + 1 ? encodeGenesis(chain.genesis) : new Uint8Array(0);
     const range = encodeRange({ first, last, genesis, blocks, firstPath, proof: { ...state, ...signed } });
-    return { range, handovers: signed.handovers.map(encodeHandover), ...directory };
+    const result = { range, handovers: signed.handovers.map(encodeHandover), ...directory };
+    if (!query.withFinalBlocks) return result;
+    const finalBlocks = await readFinalBlocks(first, last, signed);
+    return finalBlocks && { ...result, finalBlocks };
   }
 
   async function balances({ fromEpoch }: RangeQuery): Promise<BalancesResult | undefined> {

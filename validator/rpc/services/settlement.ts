@@ -378,13 +378,14 @@ function routeRanges(router: ConnectRouter, options: ReadOptions): void {
   );
   router.rpc(
     SettlementService.method.getBlockRange,
-    calls.unary(async ({ fromHeight, fromEpoch, knownDirectory, withEarlierGeneses, balances }, context) => {
+    calls.unary(async (request, context) => {
+      const { fromHeight, fromEpoch, knownDirectory, withEarlierGeneses, withFinalBlocks, balances } = request;
       requireRangeReader(options, context);
       requireProtobuf(context);
       if (fromHeight === 0n) throw invalid("from_height", "must be at least 1");
       const query = { first: safeNumber("from_height", fromHeight), fromEpoch: safeNumber("from_epoch", fromEpoch) };
       try {
-        return (await services().blockRange({ ...query, knownDirectory, withEarlierGeneses, balances })) ?? {};
+        return (await services().blockRange({ ...query, knownDirectory, withEarlierGeneses, withFinalBlocks, balances })) ?? {};
       } catch (error) {
         throw error instanceof BlockPrunedError ? outOfRange(error) : error;
       }

@@ -2285,6 +2285,12 @@ spec:
                       description: Key of the checkpoint's manifest in that store.
                       type: string
                       maxLength: 1024
+                    height:
+                      description: "Highest block to keep, such as the last one before a faulty release. Later payments are undone. Default: the archive's last block."
+                      type: integer
+                      format: int64
+                      minimum: 1
+                      maximum: 9007199254740991
                 capacity:
                   description: Load from which default memory requests and volumes are computed (docs/operations/sizing.md).
                   type: object
@@ -5638,6 +5644,47 @@ spec:
                     verified:
                       description: Whether the checkpoint was restored and replayed.
                       type: boolean
+                restorePoint:
+                  description: How far a restore gets with the archive's blocks. Present until the swarm has joined its new chain.
+                  type: object
+                  required:
+                    - observedGeneration
+                    - message
+                  properties:
+                    observedGeneration:
+                      description: Generation of the spec that this describes.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    chainId:
+                      description: ID of the chain that is restored, hexadecimal.
+                      type: string
+                      maxLength: 64
+                    height:
+                      description: Last block that the restore keeps. Absent until the replay has ended.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    stateRoot:
+                      description: Certified state root at that height, hexadecimal.
+                      type: string
+                      maxLength: 64
+                    time:
+                      description: Time of that block.
+                      type: string
+                      format: date-time
+                    archiveHeight:
+                      description: Last block of the archive; 0 if none was found.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    message:
+                      description: The same in words, with what stopped the replay or what it waits for.
+                      type: string
+                      maxLength: 2048
                 stateVersion:
                   description: Serial number and digest of the operator's own notes in the ConfigMap `<swarm>-state`. Do not edit.
                   type: string

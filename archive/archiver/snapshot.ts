@@ -54,10 +54,7 @@ export const findSegment = async ({ blobs, head }: Stored, matches: (entry: Cata
   (await walkCatalog(blobs, head.catalog, (entry) => entry.last >= head.from && matches(entry)).next()).value;
 
 /** Returns the segment with a kept height, and its range with that height. */
-export async function segmentAt(
-  stored: Stored,
-  height: number,
-): Promise<FoundSegment & { readonly range: RangeSpan }> {
+export async function segmentAt(stored: Stored, height: number): Promise<FoundSegment & { readonly range: RangeSpan }> {
   const segment = await findSegment(stored, ({ last }) => last >= height);
   const range = segment?.ranges.find(({ first, last }) => first <= height && height <= last);
   if (!segment || !range) throw new ArchiveDamageError(`head ${stored.head.sequence}`, `lacks block ${height}`);

@@ -157,7 +157,9 @@ export async function fetchRangeToArchive(
   }
   return fetchNextRange(sources, state, chain.anchor, timeoutMs, hasFinalBlocks).catch((error: unknown) => {
     if (!unproven || !(error instanceof NoSourceError)) throw error;
-    onProblem(`no validator proves the headers from block ${state.height + 1} on, so a restore may stop there: take a checkpoint`);
+    onProblem(
+      `no validator proves the headers from block ${state.height + 1} on, so a restore may stop there: take a checkpoint`,
+    );
     return unproven;
   });
 }

@@ -57,7 +57,11 @@ const schema = z.strictObject({
       "Keys of on-demand checkpoints' manifests: kept whatever their age, and not counted towards `retention`.",
     ),
   drop: z.array(manifestKey).max(10_000).default([]).describe("Keys of manifests to remove, whatever their age."),
-  manifest: manifestKey.optional().describe("Key of the manifest to verify or to restore from. A restore without it takes the newest that is early enough."),
+  manifest: manifestKey
+    .optional()
+    .describe(
+      "Key of the manifest to verify or to restore from. A restore without it takes the newest that is early enough.",
+    ),
   manifestDigest: hash.optional().describe("SHA-256 of the manifest, hexadecimal."),
   genesis: path.optional().describe("A restore's file from `swarm site found`, for `check`."),
   restore: z

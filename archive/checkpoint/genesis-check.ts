@@ -14,7 +14,8 @@ export async function checkGenesis(options: ReplayOptions): Promise<RunOutcome> 
   const text = await readFile(config.genesis ?? "", "utf8").catch(() => "");
   const chain = parseChain(Buffer.from(text.trim()));
   const point = chain?.genesis.restored;
-  if (!point) return toFailedOutcome(failed("NotFound", "`genesis` must name a restore's file from `swarm site found`"));
+  if (!point)
+    return toFailedOutcome(failed("NotFound", "`genesis` must name a restore's file from `swarm site found`"));
   return withRestoredState({ ...options, config: { ...config, chainId: point.chainId } }, point, async ({ ledger }) => {
     const content = decodeSnapshot(ledger.snapshot());
     if (content.kind === "refused") return toFailedOutcome(failed("Corrupted", content.error.reason));

@@ -38,16 +38,16 @@ export function addSiteCommands({ command, onCluster, inCluster, run, plugin }: 
     .option("--sign <file...>", `the sites' owners, and for --from the governance keys: ${keyHelp}`)
     .option(
       "--from <checkpoint>",
-      "continue from a verified SwarmCheckpoint, or from a .json file with a line of `checkpoint list`",
+      "continue from a .json file with a swarm's status.restorePoint or a line of `checkpoint list`, or from a verified SwarmCheckpoint; default for a single cluster: the last block of its archive",
     )
     .option(
       "--settled-height <height>",
-      "last height that is known to be settled; default: the checkpoint's",
+      "last height that is known to be settled; default: the archive's last, or else the checkpoint's",
       parseCount,
     )
     .option(
       "--corrections <file>",
-      "for --from: YAML list of the revocations, suspensions and limits decided after the checkpoint, which are lost otherwise",
+      "for a restore: YAML list of the revocations, suspensions and limits decided after the restored height, which are lost otherwise",
     )
     .option(
       "--shards <names>",
@@ -79,10 +79,10 @@ export function addSiteCommands({ command, onCluster, inCluster, run, plugin }: 
       ),
     );
   command("sign-recovery", "Print a signed statement that allows one genesis to continue a chain from its checkpoint.")
-    .argument("<file>", "genesis from swarm site found --from")
+    .argument("<file>", "a restore's genesis from swarm site found")
     .requiredOption(
       "--sign <file...>",
-      `governance keys of the checkpoint, and those that a correction names: ${keyHelp}`,
+      `governance keys at the restored height, and those that a correction names: ${keyHelp}`,
     )
     .action((file: string, options: ClusterCommandOptions<{ sign: string[] }>) =>
       run(options, async (output) => (await import("./recovery.ts")).printRecovery(file, options.sign, output)),

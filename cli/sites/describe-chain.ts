@@ -31,7 +31,7 @@ export function describeChain(chain: OfferedChain): string {
     "",
     ...(restored
       ? [
-          `It continues chain ${restored.chainId} from height ${restored.height}, root ${restored.stateRoot}, with the money, institutions and governance keys of that checkpoint. Last settled height: ${restored.settledHeight}. It starts on ${utcDayOf(genesis.time)}.`,
+          `It continues chain ${restored.chainId} from height ${restored.height}, root ${restored.stateRoot}, with the money, institutions and governance keys of that height. Last settled height: ${restored.settledHeight}. It starts on ${utcDayOf(genesis.time)}.`,
           ...(restored.shards
             ? [`It takes no payments until it has heard from the shards ${restored.shards.join(", ")}.`]
             : []),
@@ -51,7 +51,7 @@ function correctionLines({ corrections, fingerprint }: OfferedChain): readonly s
     formatChange(action),
   ]);
   const except = corrections.length > 0 ? "Apart from these corrections" : "Without --corrections";
-  const warning = `Warning: whatever was decided after the checkpoint is lost. ${except}, keys that were revoked since are valid again, and suspensions and lower limits are undone.`;
+  const warning = `Warning: whatever was decided after the restored height is lost. ${except}, keys that were revoked since are valid again, and suspensions and lower limits are undone.`;
   return fingerprint ? listed : [...listed, "", yellow(warning)];
 }
 

@@ -1,6 +1,7 @@
 /** `swarm site found`: makes a genesis from cards, from a company's clusters, or for a single cluster's restore. */
 import { dirname, join } from "node:path";
 import { parseUnambiguousJson } from "../../lib/json.ts";
+import { replayedBuckets } from "../../operator/api/spec/archive.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
 import { found, foundFromCards, type GenesisResult } from "../../operator/sites/found.ts";
 import { openChain } from "../../operator/sites/join.ts";
@@ -19,7 +20,7 @@ import { confirm, describeChain, notConfirmed } from "./describe-chain.ts";
 import { type RestoreOptions, readRestorePoint } from "./recovery.ts";
 import { withShardsBeside } from "./shards-beside.ts";
 import { withSigners } from "./signers.ts";
-import { awaitCard, fetchGenesis, joinChain, previewJoin } from "./site-steps.ts";
+import { awaitCard, awaitRestorePoint, fetchGenesis, joinChain, previewJoin } from "./site-steps.ts";
 
 export interface FoundOptions extends AccessOptions, RestoreOptions {
   readonly sign?: readonly string[];
@@ -48,9 +49,10 @@ export async function foundChain(
   options: FoundOptions,
   output: Output,
 ): Promise<ExitCode> {
-  if (options.corrections !== undefined && options.from === undefined)
+  const mayRestore = options.from !== undefined || isSingleCluster(files, options);
+  if (options.corrections !== undefined && !mayRestore)
     return output.fail(exitCodes.usage, "--corrections needs --from.");
-  if (options.shards !== undefined && options.from === undefined)
+  if (options.shards !== undefined && !mayRestore)
     return output.fail(exitCodes.usage, "--shards needs --from.");
   using clients = new DisposableStack();
   const contexts = options.context?.split(",") ?? [];
@@ -71,9 +73,15 @@ export async function foundChain(
   return exitCodes.ok;
 }
 
+const isSingleCluster = (files: readonly string[], { sign }: FoundOptions) => !sign && files.length === 0;
+
+/** A file of terms has no `kind`. */
+const isManifest = (file: string) => /\bValidatorSwarm\b/.test(tryReadFile(file)?.toString("utf8") ?? "");
+
 async function makeGenesis(termsFile: string, files: readonly string[], founding: Founding): Promise<Founded> {
   const { options, contexts, restored, output } = founding;
-  if (restored && !options.sign && files.length === 0) return restoreSingleCluster(termsFile, founding);
+  if (isSingleCluster(files, options) && (restored || isManifest(termsFile)))
+    return restoreSingleCluster(termsFile, founding);
   const text = tryReadFile(termsFile)?.toString("utf8");
   if (text === undefined) return failed(exitCodes.usage, `${termsFile} cannot be read.`);
   const parsed = parseTerms(text);
@@ -116,11 +124,24 @@ async function restoreSingleCluster(manifest: string, { open, options, output, r
   if (site.kind === "failed") return site;
   if (site.spec.site)
     return failed(exitCodes.usage, `${site.name} is one of several sites: name the terms and all cards.`);
-  const got = await awaitCard(site.cluster, site.name, options.timeout * 1_000, output.error);
+  if (!restored && replayedBuckets(site.spec).length === 0)
+    return failed(exitCodes.usage, `${site.name} has no archive in a bucket: name its checkpoint with --from.`);
+  const timeoutMs = options.timeout * 1_000;
+  const got = await awaitCard(site.cluster, site.name, timeoutMs, output.error);
   if (got.kind === "failed") return got;
+  const { cluster, name } = site;
+  async function awaitReplay() {
+    const read = await awaitRestorePoint(cluster, name, timeoutMs, output.error);
+    if (read.kind === "read") output.error(read.fields.message);
+    return read;
+  }
+  const from = restored
+    ? { kind: "point" as const, point: restored }
+    : await readRestorePoint(awaitReplay, options, open);
+  if (from.kind === "failed") return from;
   const swarms = await listObjects(site.cluster, validatorSwarms);
   if (swarms.kind === "failed") return swarms;
-  const point = restored && !site.spec.links?.[0] ? withShardsBeside(restored, site.name, swarms.objects) : restored;
+  const point = site.spec.links?.[0] ? from.point : withShardsBeside(from.point, name, swarms.objects);
   return present(found(termsOf(site.name, site.spec), [got.card], Date.now(), point), output);
 }
 

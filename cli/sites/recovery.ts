@@ -11,7 +11,7 @@ import { parseCorrections } from "../../protocol/ledger/restore/corrections.ts";
 import { recoveryBytes } from "../../protocol/ledger/restore/disaster-recovery.ts";
 import { maxCorrections, restorePointSchema } from "../../protocol/ledger/state/genesis.ts";
 import { readInput } from "../client/read-file.ts";
-import { failed } from "../cluster/api-error-messages.ts";
+import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { getObject } from "../cluster/api-reads.ts";
 import type { OpenAccess } from "../cluster/find-swarm-endpoints.ts";
 import { readChangeList } from "../governance/change-document.ts";
@@ -28,21 +28,36 @@ export interface RestoreOptions {
   readonly shards?: string;
 }
 
-/** `from`: the name of a SwarmCheckpoint, or a .json file with a line of `checkpoint list`. */
-export async function readRestorePoint(from: string, options: RestoreOptions, open: OpenAccess) {
+/** A description of a state, with `chainId`, `height` and `stateRoot` among its fields. */
+type ReadState = { readonly kind: "read"; readonly fields: unknown; readonly isVerified: boolean | undefined } | Failed;
+
+/**
+ * `from`: the name of a SwarmCheckpoint; a .json file with a swarm's `status.restorePoint`, or a line of the checkpoint
+ * program's `replay` or `list`; or a function that waits for such a status.
+ */
+export async function readRestorePoint(
+  from: string | (() => Promise<ReadState>),
+  options: RestoreOptions,
+  open: OpenAccess,
+) {
   const { settledHeight, corrections } = options;
   const shards = restorePointSchema.shape.shards.safeParse(options.shards?.split(","));
   if (!shards.success) return failed(exitCodes.usage, "--shards needs the names of shards, with commas between them.");
   const changes = corrections === undefined ? undefined : readCorrections(corrections);
   if (changes?.kind === "failed") return changes;
-  const read = from.endsWith(".json") ? readListEntry(from) : await readCheckpoint(from, open);
+  const read =
+    typeof from !== "string"
+      ? await from()
+      : from.endsWith(".json")
+        ? readListEntry(from)
+        : await readCheckpoint(from, open);
   if (read.kind === "failed") return read;
-  const { chainId, height, stateRoot } = Object(read.fields);
+  const { chainId, height, stateRoot, archiveHeight = 0 } = Object(read.fields);
   const point = restorePointSchema.safeParse({
     chainId,
     height,
     stateRoot,
-    settledHeight: settledHeight ?? height,
+    settledHeight: settledHeight ?? Math.max(height, archiveHeight),
     corrections: changes?.actions,
     shards: shards.data,
   }).data;
@@ -63,7 +78,9 @@ function readCorrections(file: string) {
 function readListEntry(file: string) {
   const fields = tryParseJson(readInput(file)?.toString("utf8") ?? "");
   if (fields === undefined) return failed(exitCodes.usage, `${file} cannot be read as JSON.`);
-  return { kind: "read", fields, isVerified: Boolean(Object(fields).verification) } as const;
+  // A replay has executed its way to the state that it names.
+  const { verification, archiveHeight } = Object(fields);
+  return { kind: "read", fields, isVerified: Boolean(verification) || archiveHeight !== undefined } as const;
 }
 
 async function readCheckpoint(name: string, open: OpenAccess) {

@@ -1,5 +1,8 @@
 /** The steps of founding and joining that need a site's API server. */
+
 import { setTimeout as delay } from "node:timers/promises";
+import { replayedBuckets } from "../../operator/api/spec/archive.ts";
+import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { arrayAt, pathOf, type StoredObject, textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { anchorName, genesisName } from "../../operator/objects/names.ts";
@@ -19,13 +22,19 @@ const getMap = (at: ApiAccess, name: string) => getObject(at, configMaps, name, 
 const chainIdOf = (swarm: StoredObject) => textAt(swarm["status"], "chainId");
 const specHas = (swarm: StoredObject, field: string) => Object(swarm["spec"])[field] !== undefined;
 
-/** Calls `check` until it returns a result. `onWait` gets the message of the swarm's condition Ready when it changes. */
+function readyMessageOf(swarm: StoredObject): string {
+  const ready = arrayAt(swarm["status"], "conditions").find((each) => textAt(each, "type") === "Ready");
+  return textAt(ready, "message");
+}
+
+/** Calls `check` until it returns a result. `onWait` gets what `describe` says of the swarm when that changes. */
 async function poll<Result>(
   at: ApiAccess,
   name: string,
   timeoutMs: number,
   onWait: (message: string) => void,
   check: (swarm: StoredObject) => Promise<Result | undefined>,
+  describe = readyMessageOf,
 ): Promise<Result | Failed> {
   const deadline = performance.now() + timeoutMs;
   for (let last = ""; ; await delay(pollMs)) {
@@ -33,8 +42,7 @@ async function poll<Result>(
     if (got.kind === "failed") return got;
     const result = await check(got.object);
     if (result) return result;
-    const ready = arrayAt(got.object["status"], "conditions").find((each) => textAt(each, "type") === "Ready");
-    const message = textAt(ready, "message") || "The operator has not seen the swarm yet.";
+    const message = describe(got.object) || "The operator has not seen the swarm yet.";
     if (performance.now() >= deadline) return failed(exitCodes.timeout, `${name} is still waiting: ${message}`);
     if (message !== last) onWait(`${name}: ${message}`);
     last = message;
@@ -60,6 +68,34 @@ export const awaitCard = (at: ApiAccess, name: string, timeoutMs: number, onWait
       : card && ({ kind: "card", card } as const);
   });
 
+/** Waits until the operator has replayed the archive for the swarm's present spec, and returns `status.restorePoint`. */
+export function awaitRestorePoint(at: ApiAccess, name: string, timeoutMs: number, onWait = (_: string) => {}) {
+  const pointOf = (swarm: StoredObject) => Object(Object(swarm["status"]).restorePoint);
+  async function check(swarm: StoredObject) {
+    const fields = pointOf(swarm);
+    if (chainIdOf(swarm) !== "") return failed(exitCodes.refused, `${name} has joined its chain already.`);
+    const isDone = fields.observedGeneration === swarm.metadata.generation && fields.height !== undefined;
+    return isDone ? ({ kind: "read", fields, isVerified: true } as const) : undefined;
+  }
+  return poll(at, name, timeoutMs, onWait, check, (swarm) => textAt(pointOf(swarm), "message"));
+}
+
+/** Refuses a restore that would undo blocks of the swarm's archive, unless its spec asks for that height. */
+async function checkRestoredHeight(at: ApiAccess, swarm: StoredObject, height: number, timeoutMs: number) {
+  const { name } = swarm.metadata;
+  const { status: _, ...document } = swarm;
+  const spec = checkValidatorSwarm(document, true).swarm?.spec;
+  if (!spec || replayedBuckets(spec).length === 0 || spec.restoreFrom?.height === height) return undefined;
+  const point = await awaitRestorePoint(at, name, timeoutMs);
+  if (point.kind === "failed") return point;
+  if (point.fields.height === height) return undefined;
+  const choice = `Make the genesis from status.restorePoint, or set spec.restoreFrom.height to ${height} if you mean that height.`;
+  return failed(
+    exitCodes.refused,
+    `The genesis restores height ${height}, but the archive of ${name} leads to ${point.fields.height}. ${choice}`,
+  );
+}
+
 /** Checks a request as the operator will. A swarm that has this chain takes newer invitations and signatures. */
 export async function previewJoin(
   at: ApiAccess,
@@ -75,6 +111,9 @@ export async function previewJoin(
   const now = Date.now();
   const chain = own ? checkJoin(request, own.card, specHas(got.object, "restoreFrom"), now) : openChain(request, now);
   if (chain.kind === "invalid") return failed(exitCodes.refused, chain.reason);
+  const restored = own && chain.genesis.restored;
+  const refusal = restored && (await checkRestoredHeight(at, got.object, restored.height, timeoutMs));
+  if (refusal) return refusal;
   if (own || joined === chain.directory.chainId) return chain;
   return failed(exitCodes.refused, `${name} belongs to another chain, ${joined}.`);
 }

@@ -90,6 +90,7 @@ const rows: readonly Row[] = [
   ["restoreFrom.checkpoint", "live", restored],
   ["restoreFrom.objectStore", "live", restored],
   ["restoreFrom.manifest", "live", restored],
+  ["restoreFrom.height", "live", restored],
   ["capacity.paymentsPerDay", "restart", atStart],
   ["capacity.duplicateWindowDays", "live", resized],
   ["storage.size", "live", "Volumes grow in place. A size that was not reached can be withdrawn."],

@@ -223,6 +223,20 @@ const checkpoint = z.strictObject({
   verified: z.boolean().meta({ description: "Whether the checkpoint was restored and replayed." }),
 });
 
+const restorePoint = z.strictObject({
+  observedGeneration: count().meta({ description: "Generation of the spec that this describes." }),
+  chainId: digest().optional().meta({ description: "ID of the chain that is restored, hexadecimal." }),
+  height: count()
+    .optional()
+    .meta({ description: "Last block that the restore keeps. Absent until the replay has ended." }),
+  stateRoot: digest().optional().meta({ description: "Certified state root at that height, hexadecimal." }),
+  time: time().optional().meta({ description: "Time of that block." }),
+  archiveHeight: count().optional().meta({ description: "Last block of the archive; 0 if none was found." }),
+  message: anyText(2_048).meta({
+    description: "The same in words, with what stopped the replay or what it waits for.",
+  }),
+});
+
 const capacity = z.strictObject({
   paymentsPerDay: count().meta({
     description: "Payments per day that the chain or the spec declares, whichever is more.",
@@ -345,6 +359,9 @@ export const status = z.strictObject({
   lastCheckpoint: checkpoint
     .optional()
     .meta({ description: "Newest checkpoint kept outside the validators' volumes." }),
+  restorePoint: restorePoint.optional().meta({
+    description: "How far a restore gets with the archive's blocks. Present until the swarm has joined its new chain.",
+  }),
   stateVersion: z
     .string()
     .regex(/^\d{1,15}-[0-9a-f]{0,32}$/)

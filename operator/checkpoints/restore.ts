@@ -16,7 +16,7 @@ import { replaceProgress } from "../apply/replace-progress.ts";
 import type { ObjectCache } from "../kube/informers.ts";
 import { configMaps, persistentVolumeClaims, pods, swarmCheckpoints, validatorSwarms } from "../kube/kinds.ts";
 import { idOf, objectId, type StoredObject, textAt } from "../kube/object-types-and-accessors.ts";
-import { isAbandoned, readTermination, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
+import { isAbandoned, type RunInput, readTermination, runName, runObjects } from "../objects/checkpoint-job-pod.ts";
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
 import { historyOf } from "../objects/pod.ts";
 import { podProgress, type Surroundings } from "../objects/workload-progress.ts";
@@ -35,7 +35,7 @@ export interface RestoreInput extends Pick<ApplyContext, "swarm" | "spec" | "obj
 }
 
 /** Delay between a failed run and the next. */
-const retryMs = 15_000;
+export const retryMs = 15_000;
 /** Age at which a pod that has not started is made again, ms: the spec may have been corrected since. */
 const startTimeoutMs = 600_000;
 
@@ -87,16 +87,12 @@ function obstacleOf(
 }
 
 export async function reconcileRestore(context: ApplyContext & RestoreInput): Promise<EnsureResult> {
-  const { swarm, spec, objects, genesis, waiting, now, platform, writer, writes } = context;
-  const id = idOf(swarm);
+  const { swarm, spec, objects, genesis, waiting, now } = context;
   const run = runOf(swarm, objects);
   if (run) {
-    if (isAbandoned(run)) return removeObject(context, pods, run, { gracePeriodSeconds: 0 });
     const end = readTermination(run);
     // Let a running restore finish: an operator that has just started does not yet know which validators are waiting.
-    const over = end ? waiting.length === 0 || now >= end.at + retryMs : isStuck(run, now);
-    if (!over || run.metadata.deletionTimestamp !== undefined) return ensured;
-    return removeObject(context, pods, run);
+    return removeRunIf(context, run, end !== undefined && (waiting.length === 0 || now >= end.at + retryMs));
   }
   if (!spec.restoreFrom || waiting.length === 0) return ensured;
   const point = genesis && restoredOf(genesis);
@@ -105,31 +101,39 @@ export async function reconcileRestore(context: ApplyContext & RestoreInput): Pr
   const source = findRestoreSource(context, spec.restoreFrom);
   if (typeof source === "string") return { kind: "refused", message: source };
   const { chainId, height, stateRoot } = point;
-  const { manifest, manifestDigest, destination, claim } = source;
-  const objectsOfRun = runObjects(
-    {
-      swarm,
-      spec,
-      name: runName("restore", swarm.metadata.name),
-      owner: swarm,
-      labels: { [restoreLabel]: "true" },
-      destination,
-      claim,
-      command: "restore",
-      settings: {
-        chainId,
-        restore: { height, stateRoot, recovery },
-        manifest,
-        ...(manifestDigest && { manifestDigest }),
-      },
-      validators: waiting,
-    },
-    platform,
-  );
-  for (const { kind, object } of objectsOfRun) {
+  return startRun(context, source, {
+    name: runName("restore", swarm.metadata.name),
+    labels: { [restoreLabel]: "true" },
+    command: "restore",
+    settings: { chainId, restore: { height, stateRoot, recovery } },
+    validators: waiting,
+  });
+}
+
+/** Removes a run that is over, and in any case one that is stuck or whose node is lost. */
+export async function removeRunIf(
+  context: ApplyContext & RestoreInput,
+  run: StoredObject,
+  isOver: boolean,
+): Promise<EnsureResult> {
+  if (isAbandoned(run)) return removeObject(context, pods, run, { gracePeriodSeconds: 0 });
+  if (!(isOver || isStuck(run, context.now)) || run.metadata.deletionTimestamp !== undefined) return ensured;
+  return removeObject(context, pods, run);
+}
+
+/** Creates a run of the swarm that reads the checkpoint at `source`. */
+export async function startRun(
+  { swarm, spec, platform, writer, writes }: ApplyContext,
+  { manifest, manifestDigest, destination, claim }: RestoreSource,
+  run: Pick<RunInput, "name" | "labels" | "command" | "settings" | "validators">,
+): Promise<EnsureResult> {
+  const settings = { ...run.settings, manifest, ...(manifestDigest && { manifestDigest }) };
+  const input = { ...run, swarm, spec, owner: swarm, destination, claim, settings };
+  for (const { kind, object } of runObjects(input, platform)) {
     const written =
       kind === configMaps ? await writer.apply(kind, object, { force: true }) : await writer.create(kind, object);
-    if (written.kind === "applied" || written.kind === "unchanged") writes.expectWrite(id, kind, written.object);
+    if (written.kind === "applied" || written.kind === "unchanged")
+      writes.expectWrite(idOf(swarm), kind, written.object);
     else if (written.kind === "unavailable") return { kind: "failed", retryAfterMs: written.retryAfterMs };
     else if (written.kind !== "conflict") return { kind: "refused", message: written.message };
   }
@@ -139,8 +143,11 @@ export async function reconcileRestore(context: ApplyContext & RestoreInput): Pr
 const isStuck = ({ metadata, status }: StoredObject, now: number) =>
   textAt(status, "phase") === "Pending" && now >= Date.parse(metadata.creationTimestamp ?? "") + startTimeoutMs;
 
-function runOf(swarm: StoredObject, objects: ObjectCache): StoredObject | undefined {
-  return objects.childrenOf(pods, idOf(swarm)).find(({ metadata }) => metadata.labels?.[restoreLabel] === "true");
+/** Returns the run whose label begins like this; by default the one that gives validators their state. */
+export function runOf(swarm: StoredObject, objects: ObjectCache, label = "true"): StoredObject | undefined {
+  return objects
+    .childrenOf(pods, idOf(swarm))
+    .find(({ metadata }) => metadata.labels?.[restoreLabel]?.startsWith(label));
 }
 
 /** The checkpoint that the genesis document restores; undefined when it restores none. */

@@ -5,6 +5,7 @@
 
 import { createHash } from "node:crypto";
 import { defaultRequests } from "../api/capacity.ts";
+import { replayedBuckets } from "../api/spec/archive.ts";
 import type { PodTemplate } from "../api/spec/pod-template.ts";
 import type { Destination } from "../api/spec/storage.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
@@ -50,7 +51,7 @@ export interface RunInput {
   /** PersistentVolumeClaim of the destination, if that is a volume. */
   readonly claim: string;
   /** Command of the checkpoint program. */
-  readonly command: "take" | "verify" | "restore";
+  readonly command: "take" | "verify" | "replay" | "restore";
   /** Further configuration: chain, height, manifest, … (archive/checkpoint/config.ts). */
   readonly settings: JsonRecord;
   /** Identities to ask, best first. */
@@ -77,7 +78,7 @@ export function runObjects(
 }
 
 /** Name of the pod and its configuration. */
-export function runName(purpose: "checkpoint" | "restore", of: string): string {
+export function runName(purpose: "checkpoint" | "replay" | "restore", of: string): string {
   const name = `${purpose}-${of}`;
   if (name.length <= 63) return name;
   return `${name.slice(0, 52)}-${createHash("sha256").update(name).digest("hex").slice(0, 10)}`;
@@ -108,17 +109,31 @@ export function buildStoreVolume(
   });
 }
 
+const isRestoring = ({ command }: RunInput) => command === "replay" || command === "restore";
+
+/** Returns the archive's buckets that a run reads, with the mounts of their credentials. No run gets a store of keys. */
+function archivesOf(input: RunInput) {
+  const buckets = isRestoring(input) ? replayedBuckets(input.spec) : [];
+  return buckets.map((s3, i) => ({ s3, mount: i === 0 ? "archive-store-keys" : "second-store-keys" }) as const);
+}
+
+/** A replay calls no validator. */
+const needsTls = ({ swarm, command }: RunInput, platform: Platform) =>
+  command !== "replay" && platform.tlsSecret(swarm.metadata.name) !== undefined;
+
 function buildConfigMap(input: RunInput, platform: Platform): KubeObject {
   const { swarm, destination, validators, settings } = input;
   const { name, namespace = "" } = swarm.metadata;
+  const archives = archivesOf(input).map(({ s3, mount }) => destinationConfig({ s3 }, "checkpoints", mount));
   const config = {
     ...settings,
     validators: validators.map(({ name: identity }) => ({
       identity,
       url: platform.rpcUrl({ identity, swarm: name, namespace }),
     })),
-    ...(platform.tlsSecret(name) === undefined ? {} : { tls: tlsFilesOf("tls") }),
+    ...(needsTls(input, platform) && { tls: tlsFilesOf("tls") }),
     destination: destinationConfig(destination, "checkpoints"),
+    ...(archives.length > 0 && { archives }),
     scratch: `${relativePath("data")}/scratch`,
     result: `${relativePath("data")}/result`,
   };
@@ -163,16 +178,20 @@ function templateOf({ checkpoints, podTemplate: ofValidators }: ValidatorSwarmSp
 /** Builds the pod; its termination message is the run's result. */
 function runPod(input: RunInput, platform: Platform): KubeObject {
   const { swarm, spec, name, owner, labels, destination, command } = input;
-  const isSecured = platform.tlsSecret(swarm.metadata.name) !== undefined;
+  const isSecured = needsTls(input, platform);
+  const archives = archivesOf(input);
+  // Only the archiver's account may assume the archive's role. It has the checkpoints' role too, for the audit trails.
+  const needsRole = archives.some(({ s3 }) => s3.credentialsSecret === undefined);
+  const serviceAccountName = needsRole ? spec.archive?.podTemplate.serviceAccountName : undefined;
   return buildPod({
     swarm,
     owner,
     component: "checkpoint",
     name,
     labels,
-    template: templateOf(spec),
+    template: { ...templateOf(spec), ...(serviceAccountName && { serviceAccountName }) },
     // A restore must not depend on a region that the disaster may have taken.
-    placements: command === "restore" ? [] : auditPlacements(spec),
+    placements: isRestoring(input) ? [] : auditPlacements(spec),
     access: spec,
     container: {
       image: spec.image ?? platform.image,
@@ -187,9 +206,10 @@ function runPod(input: RunInput, platform: Platform): KubeObject {
       configMount(name),
       ...(destination.pvc ? [claimMount("checkpoints", input.claim)] : []),
       secretMount("store-keys", destination.s3?.credentialsSecret),
+      ...archives.map(({ s3, mount }) => secretMount(mount, s3.credentialsSecret)),
       secretMount("tls", isSecured ? tlsSecretOf(swarm.metadata.name, "checkpoint") : undefined),
     ],
-    outgoing: { settings: spec.outgoing, buckets: [destination.s3] },
+    outgoing: { settings: spec.outgoing, buckets: [destination.s3, ...archives.map(({ s3 }) => s3)] },
     pod: { restartPolicy: "Never", terminationGracePeriodSeconds: 10 },
   });
 }

@@ -21,6 +21,7 @@ export type Mount =
   | "key-store-keys"
   | "second-store-keys"
   | "second-key-store-keys"
+  | "archive-store-keys"
   | "trail-store-keys";
 
 export const mountPath = (mount: Mount) => `/var/lib/swarm/${mount}`;
@@ -51,6 +52,7 @@ const filesOf = {
   "key-store-keys": ["accessKeyId", "secretAccessKey"],
   "second-store-keys": ["accessKeyId", "secretAccessKey"],
   "second-key-store-keys": ["accessKeyId", "secretAccessKey"],
+  "archive-store-keys": ["accessKeyId", "secretAccessKey"],
   "trail-store-keys": ["accessKeyId", "secretAccessKey"],
 } as const satisfies Partial<Record<Mount, readonly string[]>>;
 

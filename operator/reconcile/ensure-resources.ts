@@ -12,6 +12,7 @@ import { pruneRevisions, recordImage } from "../apply/revisions.ts";
 import { resizeVolumes } from "../apply/volume-lifecycle.ts";
 import { reconcileCheckpoints } from "../checkpoints/reconcile.ts";
 import { reconcileRestore } from "../checkpoints/restore.ts";
+import { reconcileReplay } from "../checkpoints/restore-point.ts";
 import { ensureRelayer, gatewayShards } from "../links/apply.ts";
 import { withServedZones } from "../objects/archiver.ts";
 import { identitiesOf } from "../objects/validator-list.ts";
@@ -42,10 +43,12 @@ export async function ensureResources(
   const ofSeats = isCurrent ? await ensureSeatServices({ ...shared, seats: status.seats }) : ensured;
   const exposed = combineResults([ofSeats, await maintainSwarmServices(shared)]);
   refused.addResult(exposed, "ExposureRefused", "EnsureExposure");
+  const replayed = await reconcileReplay({ ...shared, ...observed.restoreInput });
+  refused.addResult(replayed, "RestoreRefused", "ReconcileReplay");
   if (!genesis) {
     const removed = await removeGateways(shared);
     refused.addResult(removed, "GatewaysRefused", "EnsureGateways");
-    return combineResults([exposed, removed]);
+    return combineResults([exposed, removed, replayed]);
   }
   const isRecorded = unrecorded === undefined || !Object.values(observed.planned.gateways).includes(unrecorded);
   const shards = gatewayShards(context.run, shared);

@@ -12,6 +12,7 @@ import { stageState } from "../apply/stage-state.ts";
 import type { Finding } from "../apply/status-writer.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
 import { withRestoreObstacle } from "../checkpoints/restore.ts";
+import { restorePointOf } from "../checkpoints/restore-point.ts";
 import { configMaps, swarmCheckpoints } from "../kube/kinds.ts";
 import { idOf, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
@@ -96,7 +97,7 @@ export async function updateStatus(
     observed.checkpoints,
   );
   const whole = withRestoreObstacle(
-    withCheckpointStore(saved, before, now),
+    { ...withCheckpointStore(saved, before, now), ...restorePointOf(observed.restoreInput, options.warningOf) },
     before,
     observed.restoreInput,
     options.warningOf,

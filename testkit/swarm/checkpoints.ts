@@ -16,7 +16,8 @@ interface Backup {
   readonly checkpoint: SwarmCheckpointStatus;
   readonly s3: object;
   readonly seeds: ReadonlyMap<string, string>;
-  readonly settledHeight: bigint;
+  /** Absent: the restore goes on to the last block of the archive. Otherwise it ends at the checkpoint. */
+  readonly settledHeight?: bigint;
   readonly corrections?: readonly object[];
 }
 
@@ -51,8 +52,13 @@ export function restoreSwarm(
   options: SwarmOptions,
 ): Promise<Swarm> {
   const { checkpoint, s3, seeds, settledHeight, corrections = [] } = backup;
+  const replays = settledHeight === undefined;
   const objectStores = [...(spec.objectStores ?? []), { name: "backup", ...s3 }];
-  const restoreFrom = { objectStore: "backup", manifest: checkpoint.manifest };
+  const restoreFrom = {
+    objectStore: "backup",
+    manifest: checkpoint.manifest,
+    ...(!replays && { height: checkpoint.height }),
+  };
   const manifest = deriveManifest("quickstart", { ...spec, objectStores, restoreFrom });
   async function prepare(cluster: EmbeddedCluster): Promise<void> {
     await options.prepare?.(cluster);
@@ -65,9 +71,8 @@ export function restoreSwarm(
     save("checkpoint.json", checkpoint);
     save("since.yaml", corrections);
     save("signer.hex", manifest.spec.genesis.governance.keys ? governorSeed : seeds.get("")!);
-    await run(
-      `swarm site found next.yaml --from checkpoint.json --settled-height ${settledHeight} --corrections since.yaml > genesis.json`,
-    );
+    const from = replays ? "" : ` --from checkpoint.json --settled-height ${settledHeight}`;
+    await run(`swarm site found next.yaml${from} --corrections since.yaml > genesis.json`);
     await run("swarm site sign-recovery genesis.json --sign signer.hex > recovery.json");
     await run("swarm site join quickstart genesis.json --recovery recovery.json --yes");
   }

@@ -466,7 +466,7 @@ export const fields: readonly FieldRow[] = [
     fields: [
       "objectStores[].{name,prefix,region,roleArn}",
       "archive.intervalSeconds",
-      "restoreFrom.{checkpoint,manifest}",
+      "restoreFrom.{checkpoint,manifest,height}",
     ],
     can: "Stop or delay an archive or a restore.",
   },

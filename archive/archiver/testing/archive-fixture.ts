@@ -3,18 +3,23 @@
 import { expect, onTestFinished } from "vitest";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { checkMessage, messageHash, messageIdHash } from "../../../protocol/codec/payment-message.ts";
-import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { blockWith } from "../../../protocol/codec/testing/builders.ts";
+import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { height as toHeight, zeroDigest } from "../../../protocol/consensus/types.ts";
-import { encodeFinalBlocks, type FinalBlock } from "../../../protocol/ledger/proofs/final-blocks.ts";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import { type BlockRange, encodeRange } from "../../../protocol/ledger/proofs/block-range-codec.ts";
+import { encodeFinalBlocks, type FinalBlock } from "../../../protocol/ledger/proofs/final-blocks.ts";
 import { decodeProof, verifyProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import type { Genesis } from "../../../protocol/ledger/state/genesis.ts";
 import type { SomeControls } from "../../../protocol/ledger/state/institutions/controls.ts";
 import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { delegating, testGenesis } from "../../../protocol/ledger/testing/chain.ts";
-import { createSignedChain, finalizationOf, membersNamed, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
+import {
+  createSignedChain,
+  finalizationOf,
+  membersNamed,
+  type SignedChain,
+} from "../../../protocol/ledger/testing/signed-chain.ts";
 import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { BlockPrunedError } from "../../../validator/driver/service-interfaces.ts";
 import {

@@ -1,6 +1,7 @@
 /** `spec.archive` (docs/operations/archive.md). */
 
 import { z } from "zod";
+import { type Bucket, bucketNamed, type WithObjectStores } from "./object-stores.ts";
 import { podTemplate } from "./pod-template.ts";
 import { integer, listMap, objectName, residencyZone, shortName } from "./schema-field-builders.ts";
 import { namedDestination } from "./storage.ts";
@@ -50,3 +51,20 @@ export const archive = z.strictObject({
       "Pods of the archivers. That of a zone runs in the zone's regions, whatever `nodeSelector` and `affinity` say.",
   }),
 });
+
+/**
+ * Returns the buckets of the main archive, whose blocks a restore executes. A volume is not among them: it belongs to
+ * the lost swarm, and only one node can mount it.
+ */
+export function replayedBuckets(
+  spec: WithObjectStores & { readonly archive?: z.infer<typeof archive> | undefined },
+): readonly Bucket[] {
+  const names = [spec.archive?.destination.objectStore, spec.archive?.second?.objectStore];
+  return names
+    .filter((name) => name !== undefined)
+    .map((name) => {
+      // A restore only reads, so it needs no lock.
+      const { objectLock: _, ...bucket } = bucketNamed(spec, name);
+      return bucket;
+    });
+}

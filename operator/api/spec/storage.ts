@@ -136,4 +136,8 @@ export const restoreFrom = z.strictObject({
   checkpoint: objectName().optional().meta({ description: "SwarmCheckpoint in the same namespace." }),
   objectStore: shortName().optional().meta({ description: "Entry of `objectStores` that holds the checkpoint." }),
   manifest: anyText(1_024).optional().meta({ description: "Key of the checkpoint's manifest in that store." }),
+  height: integer(1, Number.MAX_SAFE_INTEGER).optional().meta({
+    description:
+      "Highest block to keep, such as the last one before a faulty release. Later payments are undone. Default: the archive's last block.",
+  }),
 });

@@ -81,7 +81,7 @@ const written = withEdits(quickstart, {
   "spec.archive.keyStore": "keys",
   "spec.archive.zones": [{ name: "EU", destination: { objectStore: "locked" }, keyStore: "keys", second }],
   "spec.archive.second": second,
-  "spec.restoreFrom": { objectStore: "locked", manifest: "m.json" },
+  "spec.restoreFrom": { objectStore: "locked", manifest: "m.json", height: 100 },
   "spec.capacity": { paymentsPerDay: 1_000_000, duplicateWindowDays: 7 },
   "spec.storage.size": "30Gi",
   "spec.storage.storageClassName": "fast",

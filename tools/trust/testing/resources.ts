@@ -96,7 +96,7 @@ function swarmVariants({ editors, editorsPlain }: Addresses, signer: string): re
     { "archive.destination": { pvc: {} }, "archive.zones.0.destination": { pvc: {} } },
     { "archive.second": second, "archive.zones.0.second": second },
     { restoreFrom: { checkpoint: "nightly" } },
-    { restoreFrom: { objectStore: "checkpoints", manifest: "manifest.json" } },
+    { restoreFrom: { objectStore: "checkpoints", manifest: "manifest.json", height: 100 } },
     { "podTemplate.env": [{ name: "TZ", value: "UTC" }], imagePullSecrets: [{ name: "registry" }] },
     { exposure: { ...balancer, announce: [{ seat: `${swarmName}-eu-west-0`, host: "seat.example" }] } },
     { "gateway.service": balancer },

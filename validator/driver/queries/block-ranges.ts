@@ -62,14 +62,16 @@ export function createRangeQueries(
 
   /**
    * Returns the blocks from `first` to the signed header, if that is near, and otherwise to the first one above `last`
-   * that has a certificate of its own and names a root from `last` on. Undefined if they are not all durable yet.
+   * that has a certificate of its own and names a root from `last` on. Undefined if one is not here.
    */
   async function readFinalBlocks(first: number, last: number, signed: Omit<Handover, "set" | "setPath">) {
     const isNear = signed.header.height <= last + maxTrailingBlocks;
     const blocks: FinalBlock[] = [];
     for (let at = first; at <= last + maxTrailingBlocks; at++) {
       await clock.yield();
-      const final = await store.finalBlock(toHeight(at));
+      const read = () => store.finalBlock(toHeight(at));
+      // The newest entries can be read once they are durable.
+      const final = (await read()) ?? (await store.persist([]).then(read));
       if (!final) return undefined;
       const { block } = final;
       const isSigned = at === signed.header.height;

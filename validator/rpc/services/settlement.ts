@@ -385,7 +385,10 @@ function routeRanges(router: ConnectRouter, options: ReadOptions): void {
       if (fromHeight === 0n) throw invalid("from_height", "must be at least 1");
       const query = { first: safeNumber("from_height", fromHeight), fromEpoch: safeNumber("from_epoch", fromEpoch) };
       try {
-        return (await services().blockRange({ ...query, knownDirectory, withEarlierGeneses, withFinalBlocks, balances })) ?? {};
+        return (
+          (await services().blockRange({ ...query, knownDirectory, withEarlierGeneses, withFinalBlocks, balances })) ??
+          {}
+        );
       } catch (error) {
         throw error instanceof BlockPrunedError ? outOfRange(error) : error;
       }

@@ -2030,6 +2030,13 @@ export declare type GetBlockRangeRequest = Message<"validator.v1.GetBlockRangeRe
    * @generated from field: bool balances = 5;
    */
   balances: boolean;
+
+  /**
+   * Asks a validator for `final_blocks` too. The archive ignores it.
+   *
+   * @generated from field: bool with_final_blocks = 6;
+   */
+  withFinalBlocks: boolean;
 };
 
 /**
@@ -2081,6 +2088,13 @@ export declare type GetBlockRangeResponse = Message<"validator.v1.GetBlockRangeR
    * @generated from field: bytes balances = 6;
    */
   balances: Uint8Array;
+
+  /**
+   * The headers, bodies and certificates of the range's blocks, with which a restore executes them again.
+   *
+   * @generated from field: bytes final_blocks = 7;
+   */
+  finalBlocks: Uint8Array;
 };
 
 /**

@@ -1849,7 +1849,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     intervalSeconds:
-                      description: "Time between two writes of new blocks, seconds. Default: `60`."
+                      description: "Time between two writes of new blocks, seconds. The default leaves a write 15 seconds, so that a restore loses less than a minute. Default: `45`."
                       type: integer
                       format: int32
                       minimum: 1

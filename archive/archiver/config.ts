@@ -87,7 +87,7 @@ export const archiverSchema = z.strictObject({
     .describe(
       "Size beyond which a filed trail loses its oldest records, as far as the chain's control `trailGigabytes` permits. It must exceed the validators' `audit.bytes`.",
     ),
-  intervalSeconds: z.number().positive().max(3_600).default(60).describe("Pause between rounds."),
+  intervalSeconds: z.number().positive().max(3_600).default(45).describe("Pause between rounds."),
 });
 
 export type ArchiverConfig = z.output<typeof archiverSchema>;

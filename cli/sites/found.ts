@@ -52,8 +52,7 @@ export async function foundChain(
   const mayRestore = options.from !== undefined || isSingleCluster(files, options);
   if (options.corrections !== undefined && !mayRestore)
     return output.fail(exitCodes.usage, "--corrections needs --from.");
-  if (options.shards !== undefined && !mayRestore)
-    return output.fail(exitCodes.usage, "--shards needs --from.");
+  if (options.shards !== undefined && !mayRestore) return output.fail(exitCodes.usage, "--shards needs --from.");
   using clients = new DisposableStack();
   const contexts = options.context?.split(",") ?? [];
   const open = (context = contexts[0]) => {

@@ -120,6 +120,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm site card": "e2e/sites/sites.e2e.ts",
   "swarm site card -f --sign": "cli/sites/sites.slow.test.ts",
   "swarm site found --context --sign": "cli/sites/sites.slow.test.ts",
+  "swarm site found --from": "cli/sites/sites.slow.test.ts",
   "swarm site invite": "e2e/sites/sites.e2e.ts",
   "swarm wake": "e2e/faults/identities.e2e.ts",
 };

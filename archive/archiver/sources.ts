@@ -24,7 +24,7 @@ import { decodeHandover, type Handover } from "../../protocol/ledger/proofs/sett
 import { type TrustedSet, verifyHandover } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { provesComponent } from "../../protocol/ledger/trees/state-root.ts";
 import type { GetBlockRangeResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
-import { type TrailSource, trailReaderOf } from "../checkpoint/validator-checkpoint-reader.ts";
+import { type TrailSource, trailReaderOf } from "../trails/trail-source.ts";
 import { decidedPayments } from "./block-contents.ts";
 import { areBlocksOfRange } from "./final-blocks.ts";
 import { ownedItems, type PrivateWriter } from "./personal-data.ts";

@@ -6,11 +6,12 @@ import { type Failure, failed, StoreError } from "../../protocol/checkpoint/erro
 import type { RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { withLeastLock } from "../stores/least-lock.ts";
 import type { ObjectStore } from "../stores/object-store.ts";
+import { archiveTrails } from "../trails/trail-archive.ts";
+import type { TrailSource } from "../trails/trail-source.ts";
 import type { CheckpointConfig } from "./config.ts";
 import { rehearseRestore, withScratchVolume } from "./restore-rehearsal.ts";
 import { pruneCheckpoints, recordVerification } from "./retention.ts";
-import { archiveTrails } from "./trail-archive.ts";
-import type { Source, TrailSource } from "./validator-checkpoint-reader.ts";
+import type { Source } from "./validator-checkpoint-reader.ts";
 import { openManifest } from "./verify.ts";
 import { type Progress, type WrittenCheckpoint, writeCheckpoint } from "./write.ts";
 

@@ -1,5 +1,5 @@
 import { Code, ConnectError } from "@connectrpc/connect";
-import { type AdminClient, connectValidator, tlsFromFiles } from "../../client/connect.ts";
+import { connectValidator, tlsFromFiles } from "../../client/connect.ts";
 import type { TlsFiles } from "../../lib/service/tls-files.ts";
 import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
 import { decodeBlock } from "../../protocol/codec/block.ts";
@@ -7,6 +7,7 @@ import { decodeCertificate } from "../../protocol/codec/certificate.ts";
 import type { Block, Certificate } from "../../protocol/consensus/types.ts";
 import type { CheckpointHead } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { isStartupPhase, type StartupPhase } from "../../validator/rpc/host-process-interface.ts";
+import { type TrailSource, trailReaderOf } from "../trails/trail-source.ts";
 
 export interface SourceHead {
   readonly kind: "head";
@@ -33,30 +34,6 @@ export interface Source {
   readonly name: string;
   /** Reads the checkpoint at `height` (0: the newest) with at least `replay` later blocks. */
   read(request: { readonly height: number; readonly replay: number }, signal: AbortSignal): AsyncIterable<SourcePart>;
-}
-
-/** A file of a validator's audit trail, as `ReadTrail` sends it. */
-export interface SourceFile {
-  readonly trail: string;
-  readonly path: string;
-  readonly content: Uint8Array;
-  /** Set with the last file: the first bundle that was not full yet. */
-  readonly next: number;
-}
-
-/** Content of the store: full bundles of that trail below `from`, and signed days up to a time in ms; 0: none. */
-export interface ArchivePosition {
-  readonly trail: string;
-  readonly from: number;
-  readonly signedUntil: number;
-}
-
-/** A validator that may have an audit trail. */
-export interface TrailSource {
-  /** The validator's identity. */
-  readonly name: string;
-  /** Rejects with `ConnectError`. */
-  readTrail(known: ArchivePosition, signal: AbortSignal): AsyncIterable<SourceFile>;
 }
 
 /** A member of a restored chain. */
@@ -127,13 +104,6 @@ export function createValidatorSource(
     async provideState(index, part, signal) {
       await client.provideState({ index, part }, { signal, timeoutMs: provideTimeoutMs });
     },
-  };
-}
-
-export function trailReaderOf(client: AdminClient): TrailSource["readTrail"] {
-  return async function* ({ trail, from, signedUntil }, signal) {
-    const known = { trail, from: BigInt(from), signedUntil: BigInt(signedUntil) };
-    for await (const { next, ...file } of client.readTrail(known, { signal })) yield { ...file, next: Number(next) };
   };
 }
 

@@ -6,9 +6,10 @@ import type { BackupPart } from "../../../validator/driver/service-interfaces.ts
 import { createSwarm, type Swarm } from "../../../validator/driver/testing/swarm.ts";
 import { openDirectoryStore } from "../../stores/directory-store.ts";
 import type { ObjectStore } from "../../stores/object-store.ts";
+import { type ArchiveCounts, archiveTrails } from "../../trails/trail-archive.ts";
+import type { ArchivePosition } from "../../trails/trail-source.ts";
 import { withOpenVolume } from "../restore-rehearsal.ts";
-import { type ArchiveCounts, archiveTrails } from "../trail-archive.ts";
-import type { ArchivePosition, Source, SourcePart } from "../validator-checkpoint-reader.ts";
+import type { Source, SourcePart } from "../validator-checkpoint-reader.ts";
 import { type WriteOptions, writeCheckpoint } from "../write.ts";
 
 export interface RecordedCheckpoint {

@@ -41,12 +41,10 @@ export const archive = z.strictObject({
     description:
       "Stores inside residency zones, for their private payloads. Each gets an archiver in the zone's regions. With an object store, every zone of an institution needs an entry; with pvc, it gets a volume by default.",
   }),
-  intervalSeconds: integer(1, 300)
-    .default(45)
-    .meta({
-      description:
-        "Time between two writes of new blocks, seconds. The default leaves a write 15 seconds, so that a restore loses less than a minute.",
-    }),
+  intervalSeconds: integer(1, 300).default(45).meta({
+    description:
+      "Time between two writes of new blocks, seconds. The default leaves a write 15 seconds, so that a restore loses less than a minute.",
+  }),
   auditGigabytes: integer(1, 20).optional().meta({
     description:
       "Size beyond which a filed audit trail loses its oldest records, for a store without lifecycle rules. At least one more than `audit.gigabytes` is kept, and what the chain's control `trailGigabytes` demands, which begins with this value. Default: no limit.",

@@ -17,7 +17,7 @@ import { openDirectoryStore } from "../stores/directory-store.ts";
 import { type ObjectStore, writeAndVerify } from "../stores/object-store.ts";
 import { dayKey } from "./auditor-signed-days.ts";
 import { archiveTrails } from "./trail-archive.ts";
-import type { TrailSource } from "./validator-checkpoint-reader.ts";
+import type { TrailSource } from "./trail-source.ts";
 
 const chainId = "ab".repeat(32);
 const root = sharedFolder();

@@ -11,7 +11,7 @@ import { type Failure, failed, StoreError } from "../../protocol/checkpoint/erro
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import { mapConcurrently, type ObjectStore, storeConcurrency, writeAndVerify } from "../stores/object-store.ts";
 import { readSignedUntil } from "./auditor-signed-days.ts";
-import type { SourceFile, TrailSource } from "./validator-checkpoint-reader.ts";
+import type { SourceFile, TrailSource } from "./trail-source.ts";
 
 export interface ArchiveCounts {
   /** Number of trails whose newest checkpoint is in the store. */

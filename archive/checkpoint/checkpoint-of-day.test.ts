@@ -4,7 +4,8 @@ import { sharedFolder } from "../../lib/testing/temporary-folder.ts";
 import { encodeManifest, manifestKey } from "../../protocol/checkpoint/manifest.ts";
 import { openDirectoryStore } from "../stores/directory-store.ts";
 import type { ObjectStore } from "../stores/object-store.ts";
-import { dayKey, findCheckpointOfDay, readSignedUntil } from "./auditor-signed-days.ts";
+import { dayKey, readSignedUntil } from "../trails/auditor-signed-days.ts";
+import { findCheckpointOfDay } from "./checkpoint-of-day.ts";
 
 const chainId = "ab".repeat(32);
 const root = sharedFolder();

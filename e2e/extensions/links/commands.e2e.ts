@@ -80,3 +80,21 @@ scenario("a restored hub is renewed and audited, and a move waits for a second g
   expect((await hub.cli("balance", frankfurt, "--swarm", "p1")).stderr).toContain("Use --swarm hub2.");
   expect(await link(0, ...move, second)).toContain(`The home of ${frankfurt} is hub.`);
 });
+
+scenario(
+  "a hub that is restored to before its shard was linked takes no payments until it has heard from it",
+  async () => {
+    await using swarms = await startShards(0, { hub: small, shard });
+    const key = join(swarms.hub.directory, "governor.hex");
+    writeFileSync(key, governorSeed, { mode: 0o600 });
+    await takeCheckpoint(swarms.hub, "unlinked");
+    await swarms.add("p1");
+    await swarms.open("p1");
+
+    const { settlement } = (await swarms.restore("hub", "unlinked", "hub2")).validator(0);
+    expect(await settlement.getDirectory({})).toMatchObject({ shards: ["p1"], awaitsHub: true });
+    const { code, stderr } = await swarms.hub.cli("link", "renew", "hub2", "--sign", key);
+    expect(code, stderr).toBe(0);
+    await eventually(async () => expect((await settlement.getDirectory({})).awaitsHub).toBe(false));
+  },
+);

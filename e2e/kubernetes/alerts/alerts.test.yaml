@@ -330,7 +330,7 @@ tests:
   - name: one gateway gets no new revocation list of one bank, whose last one ends in two days and 70 minutes
     interval: 1m
     input_series:
-      - { series: 'gateway_revocation_list_current{swarm="b/q",bic="QSWADEFFXXX",authority="ca",pod="a"}', values: 0x80 }
+      - { series: 'gateway_revocation_list_current{swarm="b/q",bic="QSWADEFFXXX",authority="ca",pod="a"}', values: 0+0x80 }
       - { series: 'gateway_revocation_list_current{swarm="b/q",bic="QSWADEFFXXX",authority="ca",pod="b"}', values: 1x80 }
       - { series: 'gateway_revocation_list_current{swarm="b/q",bic="QSWBUS33XXX",authority="ca",pod="a"}', values: 1x80 }
       - { series: 'gateway_revocation_list_end_timestamp_seconds{swarm="b/q",bic="QSWADEFFXXX",authority="ca",pod="a"}', values: 177000x80 }

@@ -4,8 +4,9 @@ import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { pathOf, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { readBoundedLines } from "../../operator/kube/response-reader.ts";
+import { portAddress } from "../../operator/objects/pod.ts";
 import { noSignal } from "../cluster/api-reads.ts";
-import { localAddressOf } from "../cluster/pod-dialer.ts";
+import { localAddressOf, portOf } from "../cluster/pod-dialer.ts";
 import { podsOf } from "../cluster/pods.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 
@@ -39,14 +40,21 @@ export async function scrapeValidators(
   const work = async () => {
     for (let pod = open.pop(); pod !== undefined; pod = open.pop()) {
       const { name } = pod.metadata;
-      const localUrl = localAddressOf(cluster, pod, "metrics");
-      const lines = localUrl === undefined ? linesOfPod(cluster, name) : linesAt(`${localUrl}/metrics`);
-      const figures = await parseLiveMetrics(lines);
+      const figures = await parseLiveMetrics(metricLinesOf(cluster, pod));
       if (figures) found.set(name, figures);
     }
   };
   await Promise.all(Array.from({ length: scrapeConcurrency }, work));
   return found;
+}
+
+/** Yields a pod's metrics in Prometheus' text format, or nothing if it does not answer. */
+export function metricLinesOf(cluster: ClusterAccess, pod: StoredObject): AsyncIterable<string> {
+  // An archiver's port has another name.
+  const name = portAddress(pod, "health") ? "health" : "metrics";
+  const localUrl = localAddressOf(cluster, pod, name);
+  if (localUrl !== undefined) return linesAt(`${localUrl}/metrics`);
+  return linesOfPod(cluster, `${pod.metadata.name}:${portOf(cluster, pod, name) ?? metricsPort}`);
 }
 
 async function* linesAt(url: string): AsyncGenerator<string, void, void> {
@@ -64,10 +72,10 @@ async function* buffers(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffe
   for await (const chunk of chunks) yield Buffer.from(chunk);
 }
 
-async function* linesOfPod({ api, namespace }: ClusterAccess, name: string): AsyncGenerator<string, void, void> {
+async function* linesOfPod({ api, namespace }: ClusterAccess, podAndPort: string): AsyncGenerator<string, void, void> {
   const answer = await api.stream({
     method: "GET",
-    path: `${pathOf(pods, namespace, `${name}:${metricsPort}`)}/proxy/metrics`,
+    path: `${pathOf(pods, namespace, podAndPort)}/proxy/metrics`,
     signal: noSignal,
     deadlineMs: scrapeTimeoutMs,
     idleMs: scrapeTimeoutMs,

@@ -42,8 +42,10 @@ const idleMs = 10_000;
 /** Longer than any wait that a request can ask for. */
 const silenceMs = 90_000;
 
-export function connect(bic: string, tls: AgentOptions) {
+/** `open` replaces the connection to a URL's host. */
+export function connect(bic: string, tls: AgentOptions, open?: Agent["createConnection"]) {
   const agent = new Agent({ keepAlive: true, timeout: idleMs, ...tls });
+  if (open) agent.createConnection = open;
   let contract: Contract | undefined;
   let isClosed = false;
 

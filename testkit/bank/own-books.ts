@@ -18,7 +18,7 @@ export interface Entry {
 
 export const textIn = (xml: string, name: string): string | undefined =>
   new RegExp(`<${name}(?: [^>]*)?>(.*?)</${name}>`, "s").exec(xml)?.[1];
-const elementsIn = (xml: string, name: string): readonly string[] =>
+export const elementsIn = (xml: string, name: string): readonly string[] =>
   xml.match(new RegExp(`<${name}>.*?</${name}>`, "gs")) ?? [];
 const words = (...parts: readonly (string | undefined)[]) => parts.filter(Boolean).join(" ");
 
@@ -58,16 +58,37 @@ export function linesOf(entries: readonly Entry[]): string[] {
 
 export const sumOf = (entries: readonly Entry[]): number => entries.reduce((sum, { cents }) => sum + cents, 0);
 
-const isFundingRequest = (document: string): boolean => /<(Dbtr|Cdtr)>/.test(document);
+/** Returns the MsgId of a document, or the id of its assignment. */
+export const idOf = (document: string): string => (textIn(document, "MsgId") ?? textIn(document, "Id"))!;
+
+/** Texts by key: a `Map`, or a table that outlasts the process. */
+export interface Texts {
+  get(key: string): string | undefined;
+  set(key: string, text: string): unknown;
+}
+
+interface BooksOptions {
+  /** Needed if the bank names itself in its camt.050, as a desk does. */
+  readonly bic?: string;
+  /** Documents by MsgId. */
+  readonly sent?: Texts;
+  /** UETRs by RtrId: a return need not quote the UETR of the payment that the bank has booked. */
+  readonly returned?: Texts;
+}
 
 export class OwnBooks {
-  /** By MsgId. */
-  readonly #sent = new Map<string, string>();
-  /** By RtrId: a return need not quote the UETR of the payment that the bank has booked. */
-  readonly #returned = new Map<string, string>();
+  readonly #bic: string | undefined;
+  readonly #sent: Texts;
+  readonly #returned: Texts;
+
+  constructor({ bic, sent = new Map(), returned = new Map() }: BooksOptions = {}) {
+    this.#bic = bic;
+    this.#sent = sent;
+    this.#returned = returned;
+  }
 
   sending(document: string): void {
-    this.#sent.set(textIn(document, "MsgId") ?? textIn(document, "Id")!, document);
+    this.#sent.set(idOf(document), document);
   }
 
   returning(returnId: string, uetr: string): void {
@@ -110,11 +131,16 @@ export class OwnBooks {
     });
   }
 
+  #namesFunder(transfer: string, side: "Dbtr" | "Cdtr"): boolean {
+    const party = textIn(transfer, side);
+    return party !== undefined && textIn(party, "BICFI") !== this.#bic;
+  }
+
   /** A bank books what it has asked for, under the reference that is also its MsgId. Its funder pays from `reserve`. */
   #funded({ xml }: FeedEntry): Entry[] {
     const request = this.#sent.get(textIn(xml, "EndToEndId")!);
     if (request === undefined) return xml.includes("<SubFmlyCd>BOOK<") ? entriesIn(xml, "reserve") : entriesIn(xml, "");
-    const cents = centsOf(textIn(request, "AmtWthCcy")!) * (request.includes("<Dbtr>") ? 1 : -1);
+    const cents = centsOf(textIn(request, "AmtWthCcy")!) * (this.#namesFunder(request, "Dbtr") ? 1 : -1);
     return [{ account: "", date: entriesIn(xml, "")[0]!.date, cents, identity: textIn(request, "UETR")! }];
   }
 
@@ -123,7 +149,7 @@ export class OwnBooks {
     const document = this.#sent.get(textIn(textIn(xml, "OrgnlMsgId")!, "MsgId")!) ?? "";
     if (!document.includes("<LqdtyCdtTrf>") || textIn(xml, "StsCd") !== "ACSC") return [];
     // A request to a funder is booked by its notification, which has the date.
-    if (isFundingRequest(document)) return [];
+    if (this.#namesFunder(document, "Dbtr") || this.#namesFunder(document, "Cdtr")) return [];
     const cents = centsOf(textIn(document, "AmtWthCcy")!) * (document.includes("<DbtrAcct>") ? -1 : 1);
     const both = { date: textIn(document, "SttlmDt")!, identity: textIn(document, "UETR")! };
     return [

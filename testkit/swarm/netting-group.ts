@@ -1,9 +1,12 @@
 /** The commands of the netting group "retail", whose members are the three banks. */
+import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { hpkePublicKey } from "../../lib/keys/hpke.ts";
-import { base64 } from "../../protocol/ledger/testing/netting.ts";
+import { base64, keyNamed } from "../../protocol/ledger/testing/netting.ts";
 import { decodeGroups } from "../../protocol/netting/group.ts";
+import { eventually } from "../wait.ts";
 import { commandLine } from "./command-line.ts";
+import { createAgent } from "./extensions.ts";
 import { govern } from "./governance.ts";
 import { reservePorts } from "./ports.ts";
 import type { Swarm } from "./swarm.ts";
@@ -39,4 +42,14 @@ export async function groupOf(swarm: Swarm, tls = swarm.tlsFiles) {
     state: async () => decodeGroups((await settlement.getNetting({})).groups)![0]!,
     account: async (institution: number) => (await settlement.getAccounts({ institution })).accounts[0]!,
   };
+}
+
+/** Starts the agent, opens the group with a cycle every five seconds, and has each bank prefund 100,000.00 euros. */
+export async function startNetting(swarm: Swarm): Promise<void> {
+  await swarm.objects.createSecret("retail-agent", { "agent.key": hash("sha256", "agent") });
+  await createAgent(swarm, { port: agentPort, cycleSeconds: 5 });
+  const group = await groupOf(swarm);
+  await group.open(keyNamed("agent").key, "100000.00:100000000.00", "--notice 4");
+  await eventually(async () => assert.equal((await group.state()).members.filter(({ writer }) => writer).length, 3));
+  for (const bank of banks.keys()) await group.order(bank, "prefund retail 100000.00");
 }

@@ -10,10 +10,10 @@ import { step } from "../../../testkit/scenario.ts";
 import { queryBooks } from "../../../testkit/swarm/exported-books.ts";
 import { govern } from "../../../testkit/swarm/governance.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
+import { Operations } from "../../../testkit/swarm/operations.ts";
 import { banks, openingBalance } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { repeat, useDeskSwarm } from "./desk-swarm.ts";
-import { Operations } from "./operations.ts";
 
 /** All but 500.00 of it is prefunding, so its payments often wait in the queue. */
 const scarce = { balance: "100500.00", queue: true };

@@ -1,13 +1,10 @@
 /** A swarm of three banks with an archive and a netting group, whose clocks the test moves. */
-import { hash } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { keyNamed } from "../../../protocol/ledger/testing/netting.ts";
 import { lazy, useLogDirectory, useSwarm } from "../../../testkit/scenario.ts";
-import { createAgent } from "../../../testkit/swarm/extensions.ts";
 import { oneGovernor } from "../../../testkit/swarm/governance.ts";
-import { agentPort, groupOf } from "../../../testkit/swarm/netting-group.ts";
+import { startNetting } from "../../../testkit/swarm/netting-group.ts";
 import type { SwarmOptions } from "../../../testkit/swarm/swarm.ts";
 import { banks, threeBanks } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
@@ -54,12 +51,7 @@ export function useDeskSwarm(
     const swarm = await shared();
     // Commands sign with the time of day.
     Object.assign(process.env, env);
-    await swarm.objects.createSecret("retail-agent", { "agent.key": hash("sha256", "agent") });
-    await createAgent(swarm, { port: agentPort, cycleSeconds: 5 });
-    const group = await groupOf(swarm);
-    await group.open(keyNamed("agent").key, "100000.00:100000000.00", "--notice 4");
-    await eventually(async () => expect((await group.state()).members.filter(({ writer }) => writer)).toHaveLength(3));
-    for (const bank of banks.keys()) await group.order(bank, "prefund retail 100000.00");
+    await startNetting(swarm);
     return {
       swarm,
       now: () => Date.now() + shiftMs,
@@ -75,5 +67,3 @@ export function useDeskSwarm(
     };
   });
 }
-
-export type Desk = Awaited<ReturnType<ReturnType<typeof useDeskSwarm>>>;

@@ -9,17 +9,25 @@ import { afterAll, expect, test } from "vitest";
 import { writeRecall } from "../../../gateway/testing/follow-up-documents.ts";
 import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import type { FeedEntry } from "../../../testkit/bank/connection.ts";
-import { centsOf, sumOf, textIn } from "../../../testkit/bank/own-books.ts";
+import { centsOf, idOf, sumOf, textIn } from "../../../testkit/bank/own-books.ts";
 import { setLinks } from "../../../testkit/faults/links.ts";
 import { lazy, scenario } from "../../../testkit/scenario.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
+import {
+  type Answered,
+  newTransfer,
+  Operations,
+  pick,
+  random,
+  type Transfer,
+  writeTransfers,
+} from "../../../testkit/swarm/operations.ts";
 import { payments, settle } from "../../../testkit/swarm/signed-payments.ts";
 import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { banks, openingBalance } from "../../../testkit/swarm/three-banks.ts";
 import { acceptAndDrop, forwardTo, type Script, startProxy } from "../../../testkit/virtual-time/lying-proxy.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { outsider, repeat, useDeskSwarm } from "./desk-swarm.ts";
-import { type Answered, newTransfer, Operations, pick, random, type Transfer, writeTransfers } from "./operations.ts";
 
 const FEEDS = ["feed", "reports", "netting"];
 const dayMs = 86_400_000;
@@ -148,7 +156,6 @@ function verdictsIn(report: string): readonly string[] {
 }
 
 const isFinal = (verdict: string) => !/^(PDNG|ACSP)/.test(verdict);
-const idOf = (document: string) => (textIn(document, "MsgId") ?? textIn(document, "Id"))!;
 /** A status request or a confirmation is answered with the state of its payment, and has no outcome under its own id. */
 const isOutcome = ({ status, document }: Answered) =>
   [200, 422].includes(status) && !/xsd:pacs\.0(28|02)/.test(document);

@@ -7,10 +7,10 @@ import { eraBlocks } from "../../../protocol/ledger/trees/receipt-history-tree.t
 import { euros, OwnBooks, sumOf } from "../../../testkit/bank/own-books.ts";
 import { expectNoFaults, step } from "../../../testkit/scenario.ts";
 import { frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
+import { newTransfer, quoteOf, random, type Transfer, writeTransfers } from "../../../testkit/swarm/operations.ts";
 import { banks } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { repeat, useDeskSwarm } from "./desk-swarm.ts";
-import { newTransfer, quoteOf, random, type Transfer, writeTransfers } from "./operations.ts";
 
 // Validators forget whole eras only, and a lone one makes the blocks of an era fastest.
 const shared = useDeskSwarm(

@@ -1,11 +1,11 @@
 /** Compares the two tokenizers on documents of every message and shape. DOCUMENTS sets their number for each message. */
 import { expect } from "vitest";
 import { compareSpellings } from "../../../gateway/testing/xml-spellings.ts";
+import { createSeededRandom } from "../../../testkit/random.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { sized } from "../../../testkit/size.ts";
 import { generateDocument } from "../schemas/document-generator.ts";
 import { supportedMessages } from "../schemas/official-schemas.ts";
-import { createSeededRandom } from "../schemas/random.ts";
 import { mutateDocument } from "../schemas/xml-document-mutator.ts";
 
 const count = Number(process.env["DOCUMENTS"] ?? sized({ usual: 150, long: 1_500 }));

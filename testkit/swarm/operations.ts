@@ -12,15 +12,15 @@ import {
   writeRecallAnswer,
   writeReorder,
   writeReturn,
-} from "../../../gateway/testing/follow-up-documents.ts";
-import { writeDecision, writeStatusRequest } from "../../../gateway/testing/instant-fixtures.ts";
-import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
-import type { BankResponse } from "../../../testkit/bank/connection.ts";
-import { euros, OwnBooks } from "../../../testkit/bank/own-books.ts";
-import { stockholm } from "../../../testkit/swarm/manifests.ts";
-import { banks } from "../../../testkit/swarm/three-banks.ts";
-import { createSeededRandom } from "../schemas/random.ts";
-import type { Desk } from "./desk-swarm.ts";
+} from "../../gateway/testing/follow-up-documents.ts";
+import { writeDecision, writeStatusRequest } from "../../gateway/testing/instant-fixtures.ts";
+import { writeFile } from "../../gateway/testing/pacs008-fixtures.ts";
+import type { Bank } from "../bank/bank.ts";
+import type { BankResponse } from "../bank/connection.ts";
+import { euros, OwnBooks } from "../bank/own-books.ts";
+import { createSeededRandom } from "../random.ts";
+import { stockholm } from "./manifests.ts";
+import { banks } from "./three-banks.ts";
 
 export interface Transfer {
   readonly from: string;
@@ -31,7 +31,13 @@ export interface Transfer {
   readonly version?: string;
 }
 
-export const random = createSeededRandom(Number(process.env["SEED"] ?? 1));
+let source = createSeededRandom(Number(process.env["SEED"] ?? 1));
+export const random = (below: number): number => source(below);
+/** Replaces the seed that SEED gives. */
+export function seedOperations(seed: number): void {
+  source = createSeededRandom(seed);
+}
+
 export const pick = <Item>(items: readonly Item[]): Item => items[random(items.length)]!;
 
 export function newTransfer(from: string, cents: number): Transfer {
@@ -63,8 +69,27 @@ export interface Answered extends BankResponse {
   readonly document: string;
 }
 
+/** What `next` chooses from. A kind that is listed twice is twice as likely. */
+export const operationKinds = [
+  ...(["payment", "payment", "file", "scheduled payment", "instant payment", "netted file"] as const),
+  ...(["urgent payment", "reorder", "bank's own payment", "liquidity transfer", "reservation", "funding"] as const),
+  ...(["return", "return", "return", "recall", "recall after a return", "answer to a recall"] as const),
+  ...(["racing answers", "confirmation", "status request", "racing withdrawal", "withdrawal", "resend"] as const),
+];
+export type OperationKind = (typeof operationKinds)[number];
+
+/** Where the banks work. */
+interface Desk {
+  readonly swarm: { bank(bic: string): Bank; gateways(): readonly unknown[] };
+  /** Milliseconds since the Unix epoch. */
+  readonly now: () => number;
+}
+
+/** How many of the newest transfers a follow-up can be about. */
+const followUpReach = 2_000;
+
 export class Operations {
-  readonly books = new Map(banks.map((bic) => [bic, new OwnBooks()]));
+  readonly books: ReadonlyMap<string, OwnBooks>;
   readonly transfers: Transfer[] = [];
   readonly answers: Answered[] = [];
   /** The open business day, and the next, YYYY-MM-DD. */
@@ -73,11 +98,20 @@ export class Operations {
   suspended: string | undefined;
   /** Its account `reserve` funds the others. Undefined: there is no funder. */
   funder: string | undefined;
+  /** False if the banks are in no netting group. */
+  isNetting = true;
   readonly #desk: Desk;
   readonly #documents: { readonly from: string; readonly document: string }[] = [];
 
-  constructor(desk: Desk) {
+  constructor(desk: Desk, booksOf: (bic: string) => OwnBooks = () => new OwnBooks()) {
     this.#desk = desk;
+    this.books = new Map(banks.map((bic) => [bic, booksOf(bic)]));
+  }
+
+  /** Removes and returns the answers so far, and forgets older payments and documents, so a long run stays small. */
+  takeAnswers(): Answered[] {
+    for (const list of [this.transfers, this.#documents]) list.splice(0, list.length - followUpReach);
+    return this.answers.splice(0);
   }
 
   /** Begins at a random gateway, and ends with an answer. */
@@ -110,7 +144,9 @@ export class Operations {
   /** Stockholm accepts, rejects, or accepts without posting, until it is closed. */
   async decide(): Promise<void> {
     const bank = this.#desk.swarm.bank(stockholm);
-    for await (const { messageId } of bank.follow("requests")) {
+    for await (const { messageId, deadline = "" } of bank.follow("requests")) {
+      // A bank that starts again reads the requests of hours, which have long timed out.
+      if (Date.parse(deadline) < this.#desk.now() - 60_000) continue;
       const [first, ...later] = pick([["ACCP"], ["ACCP"], ["RJCT"], ["ACWP", "ACCC"]]);
       const answer = (status = "") =>
         bank.post(writeDecision({ messageId, reason: status === "RJCT" ? "AC04" : undefined }).replace("ACCP", status));
@@ -135,15 +171,15 @@ export class Operations {
     }
   }
 
-  /** Does one thing. The larger amounts exceed the delegate's limit, so both kinds of signature occur. */
-  async next(): Promise<void> {
+  /** Does one thing, by default of a random kind. The larger amounts exceed the delegate's limit, so both kinds of signature occur. */
+  async next(kind?: OperationKind): Promise<void> {
     const from = pick(banks.filter((bic) => bic !== this.suspended));
     const time = this.#desk.now();
     const [date, tomorrow] = this.days;
     const transfer = newTransfer(from, 1 + random(pick([5_000, 200_000])));
     const terms = { ...transfer, amount: euros(transfer.cents) };
     const envelope = { from, to: transfer.to, time, date };
-    const earlier = pick(this.transfers.slice(-pick([20, 2_000]))) ?? transfer;
+    const earlier = pick(this.transfers.slice(-pick([20, followUpReach]))) ?? transfer;
     const back = { from: earlier.to, to: earlier.from, time, date };
     const pay = (document: string, ...transfers: Transfer[]) => {
       this.transfers.push(...transfers);
@@ -175,32 +211,31 @@ export class Operations {
     const withdraw = (sender: string, document: string) => this.#send(sender, document, "/iso20022/withdrawals");
     const race = (document: string, ...transfers: Transfer[]) =>
       Promise.all([delay(random(40)).then(() => pay(document, ...transfers)), withdraw(from, document)]);
-    await pick([
-      single,
-      single,
-      () => pay(writeTransfers(file, time, date), ...file),
-      () => pay(writeTransfers([transfer], time, tomorrow), transfer),
-      () => pay(writeTransfers([transfer], time, date).replace("</PmtId>", instant), transfer),
-      () => pay(writeTransfers(file, time, date, true), ...file),
-      () => pay(writeTransfers([transfer], time, date).replace("<ChrgBr>", priority), transfer),
+    const operations: Record<OperationKind, () => Promise<unknown>> = {
+      payment: single,
+      file: () => pay(writeTransfers(file, time, date), ...file),
+      "scheduled payment": () => pay(writeTransfers([transfer], time, tomorrow), transfer),
+      "instant payment": () => pay(writeTransfers([transfer], time, date).replace("</PmtId>", instant), transfer),
+      "netted file": () => pay(writeTransfers(file, time, date, true), ...file),
+      "urgent payment": () => pay(writeTransfers([transfer], time, date).replace("<ChrgBr>", priority), transfer),
       reorder,
-      () => pay(writeInstitutionTransfer(terms, envelope), { ...transfer, version: "pacs.009.001.08" }),
-      () => this.#send(from, writeLiquidityTransfer(terms, envelope, random(2) === 0)),
-      () => this.#orderLiquidity(from),
-      () => this.#askFunder(transfer, time, date),
-      giveBack,
-      giveBack,
-      giveBack,
+      "bank's own payment": () =>
+        pay(writeInstitutionTransfer(terms, envelope), { ...transfer, version: "pacs.009.001.08" }),
+      "liquidity transfer": () => this.#send(from, writeLiquidityTransfer(terms, envelope, random(2) === 0)),
+      reservation: () => this.#orderLiquidity(from),
+      funding: () => this.#askFunder(transfer, time, date),
+      return: giveBack,
       recall,
       // By chance alone, a recall seldom meets a payment that has come back whole.
-      () => giveBack(1).then(recall),
-      answer,
-      () => recall().then(() => Promise.all([answer(), pick([answer, giveBack, recall])()])),
-      () => this.#send(earlier.to, writeConfirmation(quoteOf(earlier), back, pick(["ACWP", "ACCC"]))),
-      () => this.#send(earlier.from, writeStatusRequest({ uetr: earlier.uetr })),
-      () => race(writeTransfers(file, time, date, random(3) === 0), ...file),
-      () => (resent ? withdraw(resent.from, resent.document) : single()),
-      () => (resent ? unlessSuspended(resent.from, resent.document) : single()),
-    ])();
+      "recall after a return": () => giveBack(1).then(recall),
+      "answer to a recall": answer,
+      "racing answers": () => recall().then(() => Promise.all([answer(), pick([answer, giveBack, recall])()])),
+      confirmation: () => this.#send(earlier.to, writeConfirmation(quoteOf(earlier), back, pick(["ACWP", "ACCC"]))),
+      "status request": () => this.#send(earlier.from, writeStatusRequest({ uetr: earlier.uetr })),
+      "racing withdrawal": () => race(writeTransfers(file, time, date, random(3) === 0 && this.isNetting), ...file),
+      withdrawal: () => (resent ? withdraw(resent.from, resent.document) : single()),
+      resend: () => (resent ? unlessSuspended(resent.from, resent.document) : single()),
+    };
+    await operations[kind ?? pick(operationKinds)]();
   }
 }

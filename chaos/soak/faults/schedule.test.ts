@@ -1,0 +1,21 @@
+import { expect, test } from "vitest";
+import { createRandom } from "../../../lib/random.ts";
+import { isCalm, shuffleKinds } from "./schedule.ts";
+
+const minute = 60_000;
+
+test.each([
+  [360, [0, 47, 48, 119, 120, 168, 361], [false, false, true, true, false, true, true]],
+  [60, [23, 24], [false, true]],
+  [40, [0, 39], [false, false]],
+])("a session of %d minutes is calm for long enough to judge growth, or never", (minutes, times, expected) => {
+  expect(times.map((at) => isCalm(at * minute, minutes * minute, 30 * minute))).toEqual(expected);
+});
+
+test("a kind that has never happened comes first, until it has been missed three times", () => {
+  const firsts = (misses: number) => {
+    const past = [{ kind: "a", outcome: "happened" } as const, ...Array(misses).fill({ kind: "b", outcome: "missed" })];
+    return new Set(Array.from({ length: 20 }, (_, seed) => shuffleKinds(["a", "b"], past, createRandom(seed))[0]));
+  };
+  expect([firsts(2), firsts(3)]).toEqual([new Set(["b"]), new Set(["a", "b"])]);
+});

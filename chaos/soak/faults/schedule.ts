@@ -1,0 +1,33 @@
+/** Chooses what happens next. Pure. */
+import type { FaultRecord } from "../verdict/summary.ts";
+
+const longestCycleMs = 2 * 3_600_000;
+/** The part of a cycle in which any process may be ended. */
+const stormShare = 0.4;
+
+/**
+ * Returns whether it is calm at `sinceMs` into a session of `sessionMs`. Faults go on in a calm, but spare most
+ * processes, because only one that lives long can show a leak. A session that is too short to show one has no calm.
+ */
+export function isCalm(sinceMs: number, sessionMs: number, growthWindowMs: number): boolean {
+  const cycleMs = sessionMs / Math.ceil(sessionMs / Math.max(longestCycleMs, 4 * growthWindowMs));
+  const calmMs = (1 - stormShare) * cycleMs;
+  return calmMs >= growthWindowMs && (sinceMs >= sessionMs || sinceMs % cycleMs >= cycleMs - calmMs);
+}
+
+/** Returns the kinds in random order, but those first that have never happened. `random`: uniform in [0, 1). */
+export function shuffleKinds<Kind extends string>(
+  kinds: readonly Kind[],
+  past: readonly Pick<FaultRecord, "kind" | "outcome">[],
+  random: () => number,
+): Kind[] {
+  // A kind that cannot be injected at all must not starve the others.
+  const isDue = (kind: Kind) => {
+    const tries = past.filter((fault) => fault.kind === kind);
+    return tries.length < 3 && tries.every(({ outcome }) => outcome !== "happened");
+  };
+  return kinds
+    .map((kind) => ({ kind, rank: random() - Number(isDue(kind)) }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ kind }) => kind);
+}

@@ -1,9 +1,14 @@
 /** The gateway's metrics: a table, from which the documentation is generated, and the instruments made from it. */
 
-import { Registry } from "prom-client";
 import { Sightings } from "../../lib/service/certificate-deadlines.ts";
 import { type Deadline, withDeadlines } from "../../lib/service/deadlines.ts";
-import { type Instruments, type MetricDefinition, registerMetrics, type Scrape } from "../../lib/service/metrics.ts";
+import {
+  createRegistry,
+  type Instruments,
+  type MetricDefinition,
+  registerMetrics,
+  type Scrape,
+} from "../../lib/service/metrics.ts";
 import { ENTRY_KINDS } from "../iso20022/message-table.ts";
 
 const LATENCY_BUCKETS = [0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 30] as const;
@@ -275,7 +280,7 @@ export type Metrics = Instruments<typeof metricTable> & {
 
 /** Unlike in `createTableMetrics`, a gauge with labels has no series until it is set. */
 export function createMetrics(): Metrics {
-  const registry = new Registry();
+  const registry = createRegistry();
   const { counters, gauges, histograms } = registerMetrics(registry, metricTable);
   // Only the netting writer has a volume. Elsewhere, the initial 0 would say that one is full.
   gauges.get("gateway_volume_free_ratio")!.remove();

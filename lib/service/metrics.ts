@@ -45,7 +45,7 @@ export const loopSampleMs = 100;
 
 /** Creates every metric of the table, in a registry of their own. Each series also gets `commonLabels`. */
 export function createTableMetrics<Table extends MetricTable>(table: Table, commonLabels = {}): TableMetrics<Table> {
-  const registry = Registry.merge([processMetrics()]);
+  const registry = createRegistry();
   registry.setDefaultLabels(commonLabels);
   const { counters, gauges, histograms } = registerMetrics(registry, table);
   for (const [name, gauge] of gauges) for (const labels of labelSets(table[name]!)) gauge.set(labels, 0);
@@ -102,6 +102,9 @@ interface Sample {
 }
 
 let ofProcess: Registry | undefined;
+
+/** Returns a registry that has only the metrics of this process: `process_*` and `nodejs_*`. */
+export const createRegistry = (): Registry => Registry.merge([processMetrics()]);
 
 /** Created once, because their timer and their observer of garbage collections cannot be stopped. */
 function processMetrics(): Registry {

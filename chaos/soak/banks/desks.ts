@@ -18,6 +18,9 @@ import type { Target } from "../target/target.ts";
 export const deskActions = orderSchema.options.map(({ shape }) => `desk: ${shape.kind.value}`);
 export const screeningActions = ["officer: release", "officer: reject"];
 
+/** Returns, for example, `pacs.008`. */
+export const typeOf = (document: string): string => /xsd:(\w+\.\d+)/.exec(document)?.[1] ?? "";
+
 /** More than New York ever has. */
 const uncovered = "50000000.00";
 
@@ -53,6 +56,7 @@ export function deskStories({ target, books, today, count, hasScreening }: DeskO
       throw new Error(`${kind} of ${who} is refused: ${outcome.text}`);
     if (outcome.state !== "done" && outcome.state !== "waiting") return undefined;
     count(`desk: ${kind}`);
+    if (document) count(typeOf(document));
     return outcome;
   }
 

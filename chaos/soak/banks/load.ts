@@ -14,13 +14,13 @@ import type { Books } from "../record/books.ts";
 import type { RunRecord } from "../record/run-record.ts";
 import { funder } from "../target/manifest.ts";
 import type { Target } from "../target/target.ts";
-import { deskActions, deskStories, screeningActions } from "./desks.ts";
+import { deskActions, deskStories, screeningActions, typeOf } from "./desks.ts";
 
 /** Each must be accepted at least once, so that a load which is only ever rejected cannot pass. */
 const messageTypes = "pacs.002 pacs.004 pacs.008 pacs.009 pacs.028 camt.007 camt.029 camt.050 camt.056".split(" ");
 const maxUnderWay = 32;
 const probeIntervalMs = 1_000;
-const storyIntervalMs = 2_000;
+const storyIntervalMs = 20_000;
 
 /** Netting and screening need programs beside the swarm, which only the runner's own devnet has. */
 const kindsFor = (isOwnDevnet: boolean) => operationKinds.filter((kind) => isOwnDevnet || kind !== "netted file");
@@ -48,7 +48,6 @@ export class Load {
   readonly #signal: AbortSignal;
   readonly #operations: Operations;
   readonly #stories: readonly (() => Promise<unknown>)[];
-  #storiesTold = 0;
   #latencies: number[] = [];
   /** When the timed payments last began to wait for a settlement; undefined while the banks pause. */
   #waitingSince: number | undefined;
@@ -95,7 +94,7 @@ export class Load {
     };
     await Promise.all([
       repeat(1_000 / this.#options.rate, begin),
-      repeat(storyIntervalMs, () => this.#stories[this.#storiesTold++ % this.#stories.length]!()),
+      ...this.#stories.map((story) => repeat(storyIntervalMs, story)),
       repeat(probeIntervalMs, () => this.#probe()),
     ]);
     await Promise.all(underWay);
@@ -139,8 +138,7 @@ export class Load {
 
   #noteAnswer({ from, document, status, body }: Answered): void {
     this.#books.answered(from, document, status === 200 || status === 422 ? body : undefined);
-    const type = /xsd:(\w+\.\d+)/.exec(document)?.[1];
-    if (type && status === 200 && !body.includes(">RJCT<")) this.#record.countOperation(type);
+    if (status === 200 && !body.includes(">RJCT<")) this.#record.countOperation(typeOf(document));
   }
 
   #noteStall(): void {

@@ -32,11 +32,7 @@ export class Books {
   of(bic: string): OwnBooks {
     const texts = (kind: string) => ({
       get: (key: string) => this.#text(bic, kind, key),
-      set: (key: string, text: string) =>
-        this.#database.atomically(() => {
-          this.#database.run("insert or ignore into texts values (?, ?, ?, ?)", bic, kind, key, deflateSync(text));
-          if (kind === "sent") this.#database.run("insert or ignore into unanswered values (?, ?)", bic, key);
-        }),
+      set: (key: string, text: string) => this.#database.durably(() => this.#store(bic, kind, key, text)),
     });
     return this.#own.getOrInsertComputed(
       bic,
@@ -145,6 +141,13 @@ export class Books {
     return queries.flatMap((sql) =>
       this.#database.all<{ line: string }>(`${sql} limit ${maxDifferences}`).map(({ line }) => line),
     );
+  }
+
+  #store(bic: string, kind: string, key: string, text: string): void {
+    this.#database.atomically(() => {
+      this.#database.run("insert or ignore into texts values (?, ?, ?, ?)", bic, kind, key, deflateSync(text));
+      if (kind === "sent") this.#database.run("insert or ignore into unanswered values (?, ?)", bic, key);
+    });
   }
 
   #text(bic: string, kind: string, key: string): string | undefined {

@@ -6,8 +6,7 @@ export type Database = ReturnType<typeof openDatabase>;
 /** `file`: a path, or `:memory:`. Every function throws SQLite's errors. */
 export function openDatabase(file: string) {
   const database = new DatabaseSync(file);
-  // The swarm's volumes survive a power cut, so the books must not be behind them.
-  database.exec("pragma journal_mode = wal; pragma synchronous = full");
+  database.exec("pragma journal_mode = wal; pragma synchronous = normal");
   const statements = new Map<string, StatementSync>();
   const prepare = (sql: string) => statements.getOrInsertComputed(sql, () => database.prepare(sql));
   return {
@@ -24,6 +23,15 @@ export function openDatabase(file: string) {
         throw error;
       } finally {
         database.exec("release whole");
+      }
+    },
+    /** What `write` stores, and all before it, also outlasts a power cut. Not within `atomically`. */
+    durably(write: () => void): void {
+      database.exec("pragma synchronous = full");
+      try {
+        write();
+      } finally {
+        database.exec("pragma synchronous = normal");
       }
     },
     bytes: () =>

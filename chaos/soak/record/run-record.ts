@@ -57,7 +57,7 @@ export class RunRecord {
   }
 
   set<Key extends keyof Notes>(key: Key, value: Notes[Key]): void {
-    this.#database.run("replace into notes values (?, ?)", key, JSON.stringify(value));
+    this.#database.durably(() => this.#database.run("replace into notes values (?, ?)", key, JSON.stringify(value)));
   }
 
   sessions(): number[] {

@@ -59,7 +59,7 @@ const checksThat = (state: string, output: string) => [
 ];
 
 const resumed = step("a soak goes on after kill -9 and Ctrl-C, and is too short to pass", async () => {
-  const killed = startSoak("--for 1h --faults kill-gateway,partition --pause 4s");
+  const killed = startSoak("--for 4m --faults kill-gateway,partition --pause 4s");
   await killed.printed(/kill-gateway happened/);
   await killed.printed(/partition happened/);
   killed.child.kill("SIGKILL");

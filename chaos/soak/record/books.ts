@@ -103,13 +103,14 @@ export class Books {
 
   /** Returns some of the entries that disagree. It is empty if nothing is under way and all documents have been read. */
   differences(): string[] {
-    // The ledger books only the sum of a netting cycle, whose id has a slash.
+    // The ledger books only the sum of a netting cycle, whose id has a slash. A bank cannot always know a
+    // booking's date, for example that of a liquidity transfer just at the close.
     const compare = (source: Source, other: Source, among: string) => `
       select format('%s %s: %d cents in %s, and %d in %s', rtrim(bic || ' ' || account), identity,
         total(cents) filter (where source = '${source}'), '${source === "own" ? "its own books" : source}',
         total(cents) filter (where source = '${other}'), '${other}') as line
       from entries where source in ('${source}', '${other}') and ${among}
-      group by bic, account, identity, date, iif(identity like '%/%', 0, cents)
+      group by bic, account, identity, ${source === "own" ? "" : "date,"} iif(identity like '%/%', 0, cents)
       having total(iif(source = '${source}', cents, -cents)) != 0`;
     const hasStatement = "(bic, 'camt.053 ' || date || ' ' || account) in (select bic, name from cursors)";
     return this.#lines([

@@ -119,7 +119,7 @@ function authenticate(
   if (unconfirmed) return unconfirmed;
   // A bank whose list cannot be had must still be able to name another address.
   if (isAboutPolicy(operation)) return caller;
-  const unknown = certificate && gateway.revocationLists.whyUnknown(found, certificate, Date.now());
+  const unknown = certificate && whyMayBeRevoked(gateway, directory, index, certificate);
   if (unknown) return lostAccess(unknown);
   const { readingRefusal } = institution.permit();
   if (readingRefusal !== undefined) return refuse(503, readingRefusal);
@@ -133,7 +133,7 @@ const refuseUnserved = (bic: string, group: string | undefined): Refusal =>
     ? refuse(503, `this gateway does not have the key of ${bic}; another gateway may have it`)
     : refuse(403, `${bic} is served by another group of gateways: send this request to the address of ${group}`);
 
-interface Identity extends Pick<Grant, "institution" | "authority"> {
+interface Identity extends Pick<Grant, "institution"> {
   readonly principal: Caller["principal"];
 }
 
@@ -144,6 +144,13 @@ function unrevokedGrants({ revocationLists }: GatewayContext, directory: Directo
   return revoked.length === 0
     ? grants
     : grants.filter((grant) => revoked.every(({ institution }) => institution !== grant.institution));
+}
+
+function whyMayBeRevoked(gateway: GatewayContext, directory: Directory, bank: number, certificate: ClientCertificate) {
+  const now = Date.now();
+  const grants = indexOf(directory).grantsOf(certificate);
+  const own = grants.filter((grant) => grant.institution === bank && isInForce(grant, now));
+  return gateway.revocationLists.whyUnknown(own, certificate, now);
 }
 
 const isGrant = (identity: Identity): identity is Grant => "until" in identity;

@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import dns from "node:dns";
+import { expect, test, vi } from "vitest";
 import { serveList } from "../testing/openssl-authority.ts";
 import { download, isAllowed, MAX_LIST_BYTES } from "./download.ts";
 
@@ -26,4 +27,15 @@ test("a download is bounded in size and time, and follows no redirect", async ()
   expect(await download(server.url, never)).toMatchObject({ reason: "HTTP 302" });
   expect(other.requests).toBe(0);
   expect(await download("http://[", never)).toMatchObject({ kind: "unusable" });
+});
+
+test("a server cannot keep the gateway busy with interim responses", async () => {
+  const server = await serveList((response) => response.writeProcessing());
+  expect(await download(server.url, never)).toMatchObject({ reason: "HTTP 102" });
+});
+
+test("a bank's names that never resolve take one thread, however often they are tried", async () => {
+  using system = vi.spyOn(dns, "lookup").mockImplementation((() => {}) as never);
+  for (const host of ["a", "a", "b"]) await download(`http://${host}.bank.example/ca.crl`, never, 20);
+  expect(system).toHaveBeenCalledTimes(1);
 });

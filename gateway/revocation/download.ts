@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { memoize } from "../../lib/memoize.ts";
+import { lookup } from "../../lib/net/dns-lookup.ts";
 import { createOutgoingAgent, explanationOf } from "../../lib/net/outgoing/agent.ts";
 import { type Unusable, unusable } from "./verify.ts";
 
@@ -16,7 +17,8 @@ export function isAllowed(endpoints: readonly string[], bic: string, url: string
   return endpoints.some((one) => one === "*" || one === wanted || (isOrigin(one) && wanted.startsWith(`${one}/`)));
 }
 
-const agentFor = memoize((protocol: string) => createOutgoingAgent(protocol, { keepAlive: false }));
+/** The bank also runs the name's servers, and lookups that hang must not take the threads that others need. */
+const agentFor = memoize((protocol: string) => createOutgoingAgent(protocol, { keepAlive: false, lookup }));
 
 /** Never rejects. A redirect is not followed: it could lead to a host that is not allowed. */
 export async function download(url: string, stop: AbortSignal, timeoutMs = 10_000): Promise<Buffer | Unusable> {
@@ -27,7 +29,9 @@ export async function download(url: string, stop: AbortSignal, timeoutMs = 10_00
     const outgoing = request(url, { agent: agentFor(new URL(url).protocol), headers, signal });
     // The wait for the response, or the reading of its body, gets the same error.
     outgoing.on("error", () => {}).end();
-    const [response] = (await once(outgoing, "response", { signal })) as [IncomingMessage];
+    // An interim response counts as a refusal, because a stream of them would keep the whole gateway busy.
+    const firstOf = ["response", "information"].map((event) => once(outgoing, event, { signal }));
+    const [response] = (await Promise.race(firstOf)) as [IncomingMessage];
     return await readBody(response).finally(() => outgoing.destroy());
   } catch (error) {
     if (timeout.aborted) return unusable("no complete response in time");

@@ -7,7 +7,6 @@ import { endOf, isOlder, type VerifiedList, verifyList } from "./verify.ts";
 
 export interface ListSource {
   readonly bic: string;
-  readonly authority: X509Certificate;
   readonly isAllowed: (url: string) => boolean;
   readonly refreshMs: number;
   readonly log: Logger;
@@ -17,8 +16,18 @@ export interface ListSource {
 /** Callers are refused while there is no list, so it is asked for sooner. */
 const RETRY_MS = 5_000;
 
+function isSameAuthority(one: X509Certificate, other: X509Certificate): boolean {
+  try {
+    return one.raw.equals(other.raw) || (one.subject === other.subject && one.publicKey.equals(other.publicKey));
+  } catch {
+    // A bank can register a certificate whose key cannot be read.
+    return false;
+  }
+}
+
 export class FollowedList {
   readonly #source: ListSource;
+  #authority: X509Certificate;
   #urls: readonly string[] = [];
   #held: { readonly list: VerifiedList; readonly digest: string } | undefined;
   /** By `performance.now()`. */
@@ -28,8 +37,16 @@ export class FollowedList {
   #isConfirmed: boolean | undefined;
   #loggedFaults = "";
 
-  constructor(source: ListSource) {
+  constructor(source: ListSource, authority: X509Certificate) {
     this.#source = source;
+    this.#authority = authority;
+  }
+
+  /** Takes a certificate with the same name and key as before, for which the held list stays. Returns whether it did. */
+  renew(authority: X509Certificate): boolean {
+    const isSame = isSameAuthority(this.#authority, authority);
+    if (isSame) this.#authority = authority;
+    return isSame;
   }
 
   /** Each address serves the same list. The held one stays, so a move neither leaves a gap nor brings an older one. */
@@ -76,13 +93,13 @@ export class FollowedList {
 
   /** Takes the list at this address unless it is older. Returns why not; undefined if it is the held one now. */
   async #fetch(url: string): Promise<string | undefined> {
-    const { bic, authority, isAllowed, log, signal } = this.#source;
+    const { bic, isAllowed, log, signal } = this.#source;
     if (!isAllowed(url)) return `editorPolicy.bankEndpoints does not allow this address for ${bic}`;
     const bytes = await download(url, signal);
     if ("reason" in bytes) return bytes.reason;
     const digest = hash("sha256", bytes);
     if (digest === this.#held?.digest) return undefined;
-    const list = await runAsInstitution(bic, () => runCooperatively(verifyList(bytes, authority, Date.now())));
+    const list = await runAsInstitution(bic, () => runCooperatively(verifyList(bytes, this.#authority, Date.now())));
     if (list.kind === "unusable") return list.reason;
     const known = this.list;
     if (known && isOlder(list, known)) return "the list is older than one that this gateway has";

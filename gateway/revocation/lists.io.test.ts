@@ -54,8 +54,8 @@ async function setUp() {
         const pattern = new RegExp(`gateway_revocation_list_${name}\\{bic="${of}",authority="ca"\\} (.+)`);
         return pattern.exec((await gateway.metrics.scrape()).text)?.[1];
       },
-      async name(revocationLists: string[] | undefined) {
-        const authorities = [{ name: "ca", certificate: own.cert, ...(revocationLists && { revocationLists }) }];
+      async name(revocationLists: string[] | undefined, certificate = own.cert, name = "ca") {
+        const authorities = [{ name, certificate, ...(revocationLists && { revocationLists }) }];
         await swarm.govern({ kind: "grant-access", bic, authorities });
         await catchUp(gateway, swarm);
       },
@@ -144,6 +144,31 @@ describe.skipIf(!hasOpenssl)("revocation lists (need openssl)", () => {
     gateway.useValidators({ ...gateway.config, bankEndpoints });
     await soon(() => statusOf(system)).toBe(200);
     expect(isReady()).toBe(true);
+  });
+
+  test("renewing an authority's certificate brings no listed one back, under either name", async () => {
+    const { own, server, start } = await setUp();
+    const [stolen, successor, before] = [own.issue("payments"), own.issue("payments"), server.answer];
+    own.revoke(stolen);
+    server.answer = own.list();
+    const { open, isReady, logs, name } = await start();
+    await until(isReady);
+    const statuses = () => Promise.all([stolen, successor].map((each) => statusOf(open(each))));
+    server.answer = before;
+    await logs("older than");
+    await name(undefined, own.renew());
+    expect(await statuses()).toEqual([403, 200]);
+
+    // Both names vouch for each certificate, and only the second names a list.
+    const moved = await serveList(down);
+    await name([]);
+    await name([moved.url], own.renew(), "renewed");
+    expect(await statuses()).toEqual([503, 503]);
+    // One current list is enough.
+    await name([moved.url]);
+    const current = await serveList(own.list());
+    await name([current.url], own.renew(), "renewed");
+    await soon(statuses).toEqual([403, 200]);
   });
 
   test("a list for one distribution point vouches only for its certificates, and no certificate causes a fetch", async () => {

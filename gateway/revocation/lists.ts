@@ -24,8 +24,6 @@ interface Options {
 
 interface Entry {
   readonly labels: { readonly bic: string; readonly authority: string };
-  /** The authority's, in PEM. */
-  readonly certificate: string;
   readonly followed: FollowedList;
 }
 
@@ -63,17 +61,25 @@ export class RevocationLists {
     return this.#followedFor(grant)?.list?.serials.has(serialOf(certificate.x509)) ?? false;
   }
 
-  /** Returns why the certificate could be revoked although no list has it; undefined if it cannot. `now`: ms. */
-  whyUnknown(grant: Voucher, certificate: ClientCertificate, now: number): string | undefined {
-    const { authority } = grant;
-    if (!authority?.revocationLists?.length) return undefined;
+  /**
+   * Returns why the certificate could be revoked although no list has it; undefined if it cannot. `now`: ms. `grants`:
+   * all of one bank. It may have one authority under two names, and then the list of either counts for both.
+   */
+  whyUnknown(grants: readonly Voucher[], certificate: ClientCertificate, now: number): string | undefined {
+    const listed = grants.filter(({ authority }) => authority?.revocationLists?.length);
+    const reasons = listed.map((grant) => this.#whyNotCovered(grant, certificate, now));
+    return reasons.includes(undefined) ? undefined : reasons[0];
+  }
+
+  #whyNotCovered(grant: Voucher, certificate: ClientCertificate, now: number): string | undefined {
+    const name = grant.authority?.name;
     const followed = this.#followedFor(grant);
     if (!followed || now > followed.end)
-      return `this gateway has no usable revocation list of the authority ${authority.name}; its log says why`;
+      return `this gateway has no usable revocation list of the authority ${name}; its log says why`;
     const scope = followed.list?.scope;
     return scope === undefined || pointsIn(certificate).some((point) => scope.includes(point))
       ? undefined
-      : `the revocation list of the authority ${authority.name} is for another distribution point than this certificate's`;
+      : `the revocation list of the authority ${name} is for another distribution point than this certificate's`;
   }
 
   /** True until each list has been asked for once. A list that fails, or is named later, keeps no other bank waiting. */
@@ -118,14 +124,13 @@ export class RevocationLists {
     for (const { bic } of config.institutions) {
       const bank = newest.institutions.get(newest.institution(bic) ?? -1);
       for (const authority of bank?.policy?.access.authorities ?? []) {
-        const { name, certificate, revocationLists = [] } = authority;
+        const { name, revocationLists = [] } = authority;
         const parsed = revocationLists.length > 0 && parseAuthority(authority);
         if (!parsed) continue;
         const key = `${bank?.index} ${name}`;
         const known = before.get(key);
         const labels = { bic, authority: name };
-        const entry =
-          known?.certificate === certificate ? known : { labels, certificate, followed: this.#follow(labels, parsed) };
+        const entry = known?.followed.renew(parsed) ? known : { labels, followed: this.#follow(labels, parsed) };
         entry.followed.useAddresses(revocationLists);
         this.#entries.set(key, entry);
       }
@@ -142,13 +147,13 @@ export class RevocationLists {
 
   #follow(labels: Entry["labels"], authority: X509Certificate): FollowedList {
     const { config, log, signal } = this.#options;
-    return new FollowedList({
+    const source = {
       bic: labels.bic,
-      authority,
-      isAllowed: (url) => isAllowed(this.endpoints, labels.bic, url),
+      isAllowed: (url: string) => isAllowed(this.endpoints, labels.bic, url),
       refreshMs: config.revocationListRefreshMs,
       log: log.child(labels),
       signal,
-    });
+    };
+    return new FollowedList(source, authority);
   }
 }

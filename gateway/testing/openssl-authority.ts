@@ -51,6 +51,8 @@ export function createOpensslAuthority(options: AuthorityOptions = {}) {
   return {
     cert: read("ca.crt"),
     x509: new X509Certificate(read("ca.crt")),
+    /** Returns another certificate for its name and key. */
+    renew: () => String(run(`req -x509 -key ca.key -days 1999 -subj ${subject} -addext keyUsage=${usage}`)),
     issue(name: string, extensions = ""): Issued {
       run(`req -new -newkey ${ellipticKey} -nodes -subj /CN=${name} -keyout leaf.key -out leaf.csr`);
       const cert = ca("-in leaf.csr -notext -extensions more", `extendedKeyUsage = clientAuth\n${extensions}`);

@@ -1,7 +1,7 @@
 /** The authorities and subjects by which other sites recognise this site's clients and servers. */
 import type { X509Certificate } from "node:crypto";
 import { leadsTo, parseCertificates, parsePemCertificates } from "../../lib/net/site-tls.ts";
-import { siteProfileSchema, subjectEntry } from "../../protocol/ledger/state/membership/site.ts";
+import { maxProfileSubjects, siteProfileSchema, subjectEntry } from "../../protocol/ledger/state/membership/site.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { archiverCertificates } from "../objects/archiver.ts";
 import { operatorSubject, tlsSubjectOf } from "../objects/names.ts";
@@ -15,7 +15,7 @@ export function siteSubjects(swarm: string, namespace: string, spec: ValidatorSw
     // Listed from the start, so that those who may only create a NettingAgent cause no change on the chain.
     subjectEntry("agent", tlsSubjectOf(swarm, namespace, "agent")),
     ...archiverCertificates(swarm, namespace, spec).map(({ subject }) => subjectEntry("archiver", subject)),
-  ].slice(0, 16);
+  ].slice(0, maxProfileSubjects);
 }
 
 /**

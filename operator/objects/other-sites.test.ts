@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { gatewayProgram } from "../../gateway/runtime/config.ts";
 import { parseConfig } from "../../lib/service/config.ts";
-import { siteSchema } from "../../protocol/ledger/state/membership/site.ts";
+import { siteProfileSchema, siteSchema } from "../../protocol/ledger/state/membership/site.ts";
+import { fullSpec } from "../api/testing/full-swarm.ts";
 import { readQuickstart, storedSwarm } from "../api/testing/quickstart.ts";
 import { siteSubjects } from "../certificates/site-identity.ts";
 import { clusterPlatform } from "../cluster/platform.ts";
@@ -61,4 +62,14 @@ test("gateways need the keys of their site's institutions only, and restart when
 
 test("of another site's certificates, only its validators' counts as a seat", () => {
   expect(build({ b: "b.example" }).gateway.sites?.["b"]?.subjects).toEqual(["CN=b-validator,O=bank"]);
+});
+
+test("other sites recognise both archivers of each of eight zones", () => {
+  const names = Array.from({ length: 8 }, (_, at) => `Z${at}`);
+  const archive = { ...fullSpec.archive!, zones: names.map((name) => ({ ...fullSpec.archive!.zones[0]!, name })) };
+  const regions = fullSpec.regions.map((region) => ({ ...region, zones: names }));
+  const institutions = names.map((zone) => ({ ...fullSpec.gateway.institutions[0]!, zone }));
+  const zoned = { ...fullSpec, archive, regions, gateway: { ...fullSpec.gateway, institutions } };
+  const { subjects } = siteProfileSchema.parse({ subjects: siteSubjects("own", "bank", zoned) });
+  expect(subjects.filter((subject) => subject.includes("OU=zone-Z"))).toHaveLength(16);
 });

@@ -33,6 +33,9 @@ const seatEndpointSchema = z.strictObject({
   rpc: z.string().regex(/^https:\/\/([A-Za-z0-9.-]{1,253}|\[[0-9a-f:]{2,39}\]):\d{1,5}$/),
 });
 
+/** Room for a site's components, and for two archivers of the site and of each of its eight residency zones. */
+export const maxProfileSubjects = 24;
+
 /** What a site's operator publishes without governance. */
 export const siteProfileSchema = z
   .strictObject({
@@ -40,7 +43,7 @@ export const siteProfileSchema = z
     /** Certificate authorities, DER in base64. More than one during a rotation. */
     authorities: z.array(z.base64().max(3_072)).max(3).default([]),
     /** Subjects (RFC 4514) with their roles (`subjectEntry`), because its authority may serve other swarms too. */
-    subjects: z.array(z.string().min(1).max(256)).max(16).default([]),
+    subjects: z.array(z.string().min(1).max(256)).max(maxProfileSubjects).default([]),
     /** The newest protocol version that all of its seats know and will not roll back from. */
     protocolVersion: z.int().min(1).default(1),
   })

@@ -463,12 +463,13 @@ export const fields: readonly FieldRow[] = [
   },
   {
     of: swarm,
-    fields: [
-      "objectStores[].{name,prefix,region,roleArn}",
-      "archive.intervalSeconds",
-      "restoreFrom.{checkpoint,manifest,height}",
-    ],
+    fields: ["objectStores[].{name,prefix,region,roleArn}", "archive.intervalSeconds"],
     can: "Stop or delay an archive or a restore.",
+  },
+  {
+    of: swarm,
+    fields: ["restoreFrom.{checkpoint,manifest,height}"],
+    can: "Stop a restore, or offer the governors one that ends early.",
   },
   {
     of: swarm,

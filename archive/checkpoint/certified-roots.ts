@@ -23,7 +23,7 @@ export function trackCertifiedRoots(ledger: SettlementLedger) {
   let trusted: EpochConfig = ledger.epochConfig;
   /** The states above `certified`, by height. */
   const computed = new Map<number, ReachedState>();
-  /** Certificates of the trusted epoch that are not verified yet, oldest first. Each takes milliseconds to verify. */
+  /** Certificates of the trusted epoch that are not verified yet. Each takes milliseconds to verify. */
   let claims: { readonly state: ReachedState; readonly finalization: Certificate }[] = [];
 
   function accept(state: ReachedState): void {
@@ -57,6 +57,7 @@ export function trackCertifiedRoots(ledger: SettlementLedger) {
     },
     /** Returns the newest certified state, and whether a certificate for a later one was invalid. */
     verify(): { readonly certified: ReachedState; readonly sawForgery: boolean } {
+      claims.sort((a, b) => a.state.height - b.state.height);
       const good = claims.findLast(({ finalization }) => signatureChecks.verifyCertificate(finalization, trusted));
       const sawForgery = good !== claims.at(-1);
       if (good) accept(good.state);

@@ -118,13 +118,21 @@ async function copyStores() {
   }
 
   /** Adds a head with another newest segment, as a thief of the store's credentials could: every digest is right. */
-  async function forge({ ofRange = (range: BlockRange) => range, ofBlocks = (all: readonly FinalBlock[]) => all }) {
+  async function forge({
+    spans = newest.ranges,
+    ofRange = (range: BlockRange) => range,
+    ofBlocks = (all: readonly FinalBlock[]) => all,
+  }) {
     const pack = createPack(`${archiveFolder(chainId)}/blocks/forged`);
-    const ranges = await Array.fromAsync(newest.ranges, async (span) => ({
-      ...span,
-      ref: pack.add(encodeRange(ofRange(unwrap(decodeRange(await blobs.bytes(span.ref)))))),
-      finalBlocks: pack.add(encodeFinalBlocks(ofBlocks(decodeFinalBlocks(await blobs.bytes(span.finalBlocks))!))),
-    }));
+    const ranges = await Array.fromAsync(spans, async (span) => {
+      const stored = decodeFinalBlocks(await blobs.bytes(span.finalBlocks))!;
+      const blocks = stored.filter(({ block }) => block.header.height >= span.first);
+      return {
+        ...span,
+        ref: pack.add(encodeRange(ofRange(unwrap(decodeRange(await blobs.bytes(span.ref)))))),
+        finalBlocks: pack.add(encodeFinalBlocks(ofBlocks(blocks))),
+      };
+    });
     const catalog = head.catalog.with(-1, { ...head.catalog.at(-1)!, ref: pack.addJson({ ranges }) });
     await pack.write(store);
     const thief = openHeads(store, openDirectoryStore(temporaryFolder()));
@@ -133,7 +141,15 @@ async function copyStores() {
   function hideGenuineHeads(): void {
     for (let at = 0; at <= head.sequence; at++) rmSync(join(folder, headKey(chainId, at)), { force: true });
   }
-  return { ...recorded, store, head, newest, optionsOf, replay, damage, forge, hideGenuineHeads };
+  // Under load a range is full after a few blocks, and its headers go on up to the newest one.
+  const shortRanges = newest.ranges.flatMap((span) =>
+    Array.from({ length: span.last - span.first + 1 }, (_, i) => ({
+      ...span,
+      first: span.first + i,
+      last: span.first + i,
+    })),
+  );
+  return { ...recorded, store, head, newest, shortRanges, optionsOf, replay, damage, forge, hideGenuineHeads };
 }
 
 test("reaches the archive's last block through an end of an epoch, with payments, rejections and governance", async () => {
@@ -154,6 +170,26 @@ test("stops at a chosen height, and says what it leaves out", async () => {
   const reached = await replay(middle);
   expect(reached).toMatchObject({ height: middle, problems: "" });
   expect(describeReached(reached)).toContain(`It leaves out the archive's blocks up to ${top}.`);
+});
+
+test("reaches a chosen height that the headers after an earlier range have passed", async () => {
+  const { replay, optionsOf, forge, hideGenuineHeads, shortRanges, middle, top } = await copyStores();
+  const wanted = await replay(top - 1);
+  expect(wanted.height).toBeGreaterThan(middle + 1);
+  await forge({ spans: shortRanges });
+  hideGenuineHeads();
+  expect(await replay(top - 1)).toEqual(wanted);
+  expect(await withRestoredState(optionsOf(), wanted, async () => ({}))).toEqual({});
+});
+
+test("a validator that sent the archiver bad certificates before a range's last one does not stop the replay", async () => {
+  const { replay, forge, hideGenuineHeads, shortRanges, top } = await copyStores();
+  // No range has a good certificate for a root of its own blocks.
+  const ofBlocks = (all: readonly FinalBlock[]) =>
+    all[0]!.block.header.height === top ? withWrongSigners(all) : [...withWrongSigners(all.slice(0, -1)), all.at(-1)!];
+  await forge({ spans: shortRanges, ofBlocks });
+  hideGenuineHeads();
+  expect(await replay()).toMatchObject({ height: top, problems: "" });
 });
 
 test("a damaged object stops the replay at the last good block, unless the other destination has it", async () => {

@@ -12,6 +12,7 @@ import { messageHash, type PaymentMessage } from "../../protocol/codec/payment-m
 import type { Block } from "../../protocol/consensus/types.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
 import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
+import type { FinalBlock } from "../../protocol/ledger/proofs/final-blocks.ts";
 import { createChainView } from "../../validator/driver/chain/executed-state-view.ts";
 import { prepareCrypto } from "../../validator/driver/chain/open-ledger.ts";
 import { isAuthentic } from "../../validator/driver/mempool/batches/message-signatures.ts";
@@ -78,24 +79,34 @@ async function executeArchive(options: ReplayOptions, state: ScratchState, archi
   const { ledger } = state;
   const execute = createBlockExecutor(state);
   const roots = trackCertifiedRoots(ledger);
+  /** By the height of its root, the last header of each range: the only one whose certificate the archiver has checked. */
+  const awaited = new Map<number, FinalBlock>();
   async function executeAll(): Promise<string | undefined> {
+    let forgery: string | undefined;
     for await (const { last, blocks, messages } of readRangesAbove(archive, ledger.executed.height)) {
       options.signal.throwIfAborted();
       for (const final of blocks) {
         const { height, rootHeight } = final.block.header;
-        if (rootHeight > end) return undefined;
+        // The headers after a range may pass the end while later ranges still have blocks below it.
+        if (rootHeight > end && ledger.executed.height === end) return undefined;
         const mismatch = roots.compare(final);
         if (mismatch) return mismatch;
         if (height !== ledger.executed.height + 1 || height > Math.min(last, end)) continue;
         await execute(final.block, messages.get(height));
         roots.executed();
+        const early = awaited.get(height);
+        if (early) roots.compare(early);
+        awaited.delete(height);
       }
+      const { rootHeight } = blocks.at(-1)!.block.header;
+      if (rootHeight > last) awaited.set(rootHeight, blocks.at(-1)!);
       const { certified, sawForgery } = roots.verify();
-      if (sawForgery) return "a certificate in the archive is not signed by a quorum";
-      if (certified.height === end) break;
+      if (certified.height === end) return undefined;
+      // One validator can give the archiver such a certificate, and any later good one proves the same blocks.
+      if (sawForgery) forgery = "a certificate in the archive is not signed by a quorum";
       options.onHeight?.(ledger.executed.height, end);
     }
-    return undefined;
+    return forgery;
   }
   const fault = await executeAll().catch((error: Error) => {
     if (error instanceof StorageFaultError || options.signal.aborted) throw error;

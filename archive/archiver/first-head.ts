@@ -18,8 +18,8 @@ interface FirstHeadContext {
 
 /** Stores the genesis documents, and returns the head that names them. */
 export async function firstHead(context: FirstHeadContext): Promise<ArchiveHead> {
-  const { chain, heads, blobs, onProblem } = context;
-  const continued = await continueEarlierChain(chain, heads, onProblem);
+  const { chain, heads, blobs, other, onProblem } = context;
+  const continued = await continueEarlierChain(chain, heads, other, onProblem);
   const { head, documents } = continued ? { head: continued, documents: [] } : await beginEmpty(context);
   const pack = createPack(uniqueKey(`${archiveFolder(chain.chainId)}/genesis`, head.height));
   const added = [...documents, encodeGenesis(chain.genesis)].map(pack.add);
@@ -55,18 +55,30 @@ export async function findBeginning(
   }
 }
 
-/** A restored chain continues the earlier chain's archive from the restored height, if that is in the same store. */
+/** Returns whether the other destination has, or will have, the blocks that follow this head of an earlier chain. */
+async function canFill(chain: FollowedChain, other: OtherDestination | undefined, { height, catalog }: ArchiveHead) {
+  const theirs = await findBeginning(chain, other);
+  return catalog.length > 0 && typeof theirs === "object" && theirs.from <= height + 1;
+}
+
+/**
+ * A restored chain continues the earlier chain's archive from the restored height, if that is in the same store. A
+ * restore reaches the end of the further of two destinations, so the other one continues from its own end.
+ */
 async function continueEarlierChain(
-  { genesis }: FollowedChain,
+  chain: FollowedChain,
   heads: Heads,
+  other?: OtherDestination,
   onProblem?: (message: string) => void,
 ): Promise<ArchiveHead | undefined> {
+  const { genesis } = chain;
   if (!genesis.restored) return undefined;
-  const { chainId, height } = genesis.restored;
+  const { chainId, height: restored } = genesis.restored;
   const earlier = await heads.load(chainId);
   if (!earlier) return undefined;
-  if (earlier.height < height || earlier.from > height) {
-    onProblem?.(`the archive of chain ${chainId} lacks the restored height ${height}, and is not continued`);
+  const height = Math.min(earlier.height, restored);
+  if (earlier.from > height || (height < restored && !(await canFill(chain, other, earlier)))) {
+    onProblem?.(`the archive of chain ${chainId} lacks the restored height ${restored}, and is not continued`);
     return undefined;
   }
   const { zone, origin, from, forgottenUntil, beganAlone = false, index, expiredBefore, honoured, geneses } = earlier;
@@ -82,7 +94,7 @@ async function continueEarlierChain(
     recalls: earlier.recalls,
     expiredBefore,
     height,
-    time: genesis.time,
+    time: height < restored ? earlier.time : genesis.time,
     indexed: Math.min(earlier.indexed, height),
     lists: clipLists(earlier.lists, height),
     catalog: clipSpans(earlier.catalog, height),

@@ -5,8 +5,13 @@ import { expect, onTestFinished, test } from "vitest";
 import { connectInterchangeable } from "../../client/connect.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
+import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
+import { createSignedChain, restorePoint } from "../../protocol/ledger/testing/signed-chain.ts";
 import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
+import { openDirectoryStore } from "../stores/directory-store.ts";
+import { loadHead } from "./head.ts";
 import { expectServed, runArchiver, serveChain, settingsFor } from "./testing/archive-fixture.ts";
+import { verifyArchive } from "./verify.ts";
 
 type Which = "first" | "second";
 
@@ -85,6 +90,34 @@ test("what one archiver has failed to store, the other still takes from the vali
   payloads.set(toHex(paid.messages[0]!), paid.content);
   await archivers.second.sync();
   await expectServed(await readAlone("second"), chain, paid);
+});
+
+test("after a restore to the further archive's end, the other keeps its blocks and copies only the rest", async () => {
+  const { chain: lost, pay, folders, old, archivers } = await startPair();
+  const paid = [old, pay("only in the first")];
+  await archivers.first.sync();
+  for (const each of Object.values(archivers)) await each.stop();
+  const store = openDirectoryStore(folders.second);
+  const { catalog } = (await loadHead(store, lost.chainId))!;
+
+  const { chain, url, faults, ...restored } = await serveChain(createSignedChain(...restorePoint(lost.ledger())));
+  faults.keptFrom = 3;
+  paid.push(restored.pay("new"));
+  const second = { destination: { directory: folders.second }, keys: { directory: folders.second } };
+  const start = (writes: Which) => runArchiver({ ...settingsFor(chain.genesis, [url], folders.first), second, writes });
+  const behind = await start("second");
+  await expect(behind.sync()).rejects.toThrow("no validator serves block");
+  await (await start("first")).sync();
+  // Its first round may begin before it has read the other destination.
+  await behind.sync().catch(() => {});
+  await behind.sync();
+
+  expect((await loadHead(store, chain.chainId))!.catalog[0]).toEqual(catalog[0]);
+  const alone = await runArchiver(settingsFor(chain.genesis, [], folders.second));
+  await alone.sync();
+  for (const each of paid) await expectServed(alone, chain, each);
+  const verdict = await verifyArchive({ store, anchor: chain.anchor, clock: timelessClock });
+  expect(verdict).toMatchObject({ from: 1, payments: 3, missingPayloads: 0, faults: [] });
 });
 
 test("a stream goes to the other archiver too, and with both dead a call is unavailable", async () => {

@@ -16,7 +16,7 @@ import { idOf, isRecord, type ObjectId, type StoredObject } from "./kube/object-
 import type { Validators } from "./observe/validator-client-interface.ts";
 import type { Report } from "./plan/observed-state-types.ts";
 import { byZone, powerOf } from "./plan/placement.ts";
-import { findRecoveryPoint, hasReplayableArchive } from "./plan/recovery-point.ts";
+import { findRecoveryPoint, hasArchiveVolume, hasReplayableArchive } from "./plan/recovery-point.ts";
 import { describeAnnounced } from "./reconcile/announced-changes.ts";
 import { rolloutMetricNames, updateRolloutMetrics } from "./rollout-metrics.ts";
 import type { Directory } from "./sites/directory.ts";
@@ -104,6 +104,7 @@ export function updateSwarmMetrics(
         const { basis, seconds } = findRecoveryPoint({
           status: read.status,
           hasArchive: hasReplayableArchive(object["spec"]),
+          hasVolume: hasArchiveVolume(object["spec"]),
           reports: reports(swarm),
           checkpoints: checkpoints.map(({ status }) => readCheckpointStatus(status)),
         });

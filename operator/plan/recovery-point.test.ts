@@ -3,6 +3,7 @@ import type { SwarmCheckpointStatus } from "../api/swarm-checkpoint.ts";
 import {
   describeRecoveryPoint,
   findRecoveryPoint,
+  hasArchiveVolume,
   hasReplayableArchive,
   type RecoveryInput,
 } from "./recovery-point.ts";
@@ -18,11 +19,11 @@ const checkpoint = (height: number, verified: "True" | "False" = "True"): SwarmC
   blockTime: new Date(1_000 * height).toISOString(),
   conditions: [condition("Complete", "True"), condition("Verified", verified)],
 });
-const witness = (height: number, { changedHeight = 1_000, firstHeight = 1 } = {}) => ({
+const witness = (height: number, { changedHeight = 1_000, firstHeight = 1, problem = "" } = {}) => ({
   role: "validator" as const,
   blockTime: 1e6,
   changedHeight,
-  archive: { height, firstHeight, time: 1_000 * height, problem: "", pending: false },
+  archive: { height, firstHeight, time: 1_000 * height, problem, pending: false },
 });
 const all = (...settings: Parameters<typeof witness>) => Array.from({ length: 4 }, () => witness(...settings));
 const status = { chainId: "ours", seats: all(0) };
@@ -50,12 +51,15 @@ test.each<[string, Partial<RecoveryInput>, string, number]>([
   ["the checkpoint failed its test", { checkpoints: [checkpoint(100, "False")] }, "None", never],
   ["it is another chain's", { checkpoints: [{ ...checkpoint(100), chainId: "earlier" }] }, "None", never],
   ["no archiver has reported", { reports: all(0) }, "Unknown", never],
+  ["one of two buckets fails", { reports: all(960, { problem: "away" }) }, "Archive", 40],
+  ["a bucket keeps pace with a volume", { hasVolume: true }, "Archive", 40],
+  ["that bucket may have failed", { hasVolume: true, reports: all(960, { problem: "away" }) }, "Unknown", never],
   ["half of the validators are silent", { reports: all(960).slice(2) }, "Unknown", never],
   ["one validator flatters", { reports: [witness(1_000), ...all(960).slice(1)] }, "Archive", 40],
   ["one validator alarms", { reports: [witness(0), ...all(960).slice(1)] }, "Archive", 40],
 ])("the recovery point when %s", (_, changes, basis, seconds) => {
-  const input = { status, hasArchive: true, reports: all(960), checkpoints: [checkpoint(100)], ...changes };
-  expect(findRecoveryPoint(input)).toEqual({ basis, seconds });
+  const usual = { status, hasArchive: true, hasVolume: false, reports: all(960), checkpoints: [checkpoint(100)] };
+  expect(findRecoveryPoint({ ...usual, ...changes })).toEqual({ basis, seconds });
 });
 
 test("only an archive in a bucket counts", () => {
@@ -67,6 +71,7 @@ test("only an archive in a bucket counts", () => {
     { destination: volume, second: bucket },
   ];
   expect(archives.map((archive) => hasReplayableArchive({ archive }))).toEqual([false, false, true, true]);
+  expect(archives.map((archive) => hasArchiveVolume({ archive }))).toEqual([false, true, false, true]);
 });
 
 test("the status rounds up, rests during an archiver's round, and gives no number for what is unknown", () => {

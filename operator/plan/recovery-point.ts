@@ -11,6 +11,8 @@ export interface RecoveryInput {
   readonly status: { readonly chainId: string; readonly seats: readonly { readonly role: string }[] };
   /** See `hasReplayableArchive`. */
   readonly hasArchive: boolean;
+  /** See `hasArchiveVolume`. */
+  readonly hasVolume: boolean;
   readonly reports: readonly Witness[];
   readonly checkpoints: readonly (SwarmCheckpointStatus | undefined)[];
 }
@@ -36,16 +38,25 @@ export function hasReplayableArchive(spec: unknown): boolean {
   return [destination, second].some((each) => typeof each?.objectStore === "string");
 }
 
+/** An archiver with a volume and a bucket reports the further of them. `spec`: the swarm's, as it is stored. */
+export const hasArchiveVolume = (spec: unknown): boolean => Object(Object(spec).archive).destination?.pvc !== undefined;
+
 /** A checkpoint counts once its test restore has succeeded, or if none was asked for. */
 function isRestorable({ conditions }: SwarmCheckpointStatus): boolean {
   const [complete, verified] = ["Complete", "Verified"].map((name) => conditions.find(({ type }) => type === name));
   return complete?.status === "True" && (verified?.status === "True" || verified?.reason === "NotRequested");
 }
 
-function accordingTo(witness: Witness, checkpoints: readonly Saved[], hasArchive: boolean): RecoveryPoint {
+function accordingTo(
+  witness: Witness,
+  checkpoints: readonly Saved[],
+  { hasArchive, hasVolume }: RecoveryInput,
+): RecoveryPoint {
   const { blockTime = -1, changedHeight = -1 } = witness;
   const archive = hasArchive ? witness.archive : undefined;
   if (blockTime < 0 || changedHeight < 0 || (hasArchive && !(archive && archive.height > 0))) return unknown;
+  // The height may be that of the volume alone, which no restore replays.
+  if (hasVolume && archive?.problem) return unknown;
   const continued = checkpoints.filter(({ height }) => height + 1 >= (archive?.firstHeight ?? 0));
   if (continued.length === 0) return none;
   // A checkpoint may be newer than the archive's last block.
@@ -57,7 +68,8 @@ function accordingTo(witness: Witness, checkpoints: readonly Saved[], hasArchive
 }
 
 /** Returns what more than half of the validators confirm. One that does not answer confirms nothing. */
-export function findRecoveryPoint({ status, hasArchive, reports, checkpoints }: RecoveryInput): RecoveryPoint {
+export function findRecoveryPoint(input: RecoveryInput): RecoveryPoint {
+  const { status, reports, checkpoints } = input;
   const restorable = checkpoints.flatMap((each): Saved[] =>
     each?.height !== undefined && each.chainId === status.chainId && isRestorable(each)
       ? [{ height: each.height, time: Date.parse(each.blockTime ?? "") }]
@@ -66,7 +78,7 @@ export function findRecoveryPoint({ status, hasArchive, reports, checkpoints }: 
   if (restorable.length === 0) return none;
   const witnesses = reports.filter(({ role }) => role === "validator");
   const seats = Math.max(witnesses.length, status.seats.filter(({ role }) => role === "validator").length);
-  const points = witnesses.map((each) => accordingTo(each, restorable, hasArchive));
+  const points = witnesses.map((each) => accordingTo(each, restorable, input));
   return points.sort((a, b) => Math.sign(a.seconds - b.seconds) || 0)[Math.floor(seats / 2)] ?? unknown;
 }
 
@@ -82,7 +94,7 @@ export function describeRecoveryPoint({ basis, seconds: exact }: RecoveryPoint):
         "A restore needs a verified checkpoint, and one that the archive continues if there is an archive. Take one.",
     };
   if (basis === "Unknown")
-    return { basis, message: "Too few validators say how far the chain and its archive have got." };
+    return { basis, message: "Too few validators say how far the chain and the archive's bucket have got." };
   const seconds = steps.find((step) => step >= exact) ?? 3_600 * Math.ceil(exact / 3_600);
   const source = basis === "Archive" ? "a checkpoint and the archive" : "the newest checkpoint";
   const loss = seconds === 0 ? "nothing" : `at most the last ${seconds} seconds`;

@@ -31,7 +31,12 @@ import { storeUnreachable } from "../plan/checkpoints/checkpoints.ts";
 import { explanationOf } from "../plan/explain.ts";
 import { withHistoryWarning } from "../plan/history-status.ts";
 import { findMilestones } from "../plan/milestones.ts";
-import { describeRecoveryPoint, findRecoveryPoint, hasReplayableArchive } from "../plan/recovery-point.ts";
+import {
+  describeRecoveryPoint,
+  findRecoveryPoint,
+  hasArchiveVolume,
+  hasReplayableArchive,
+} from "../plan/recovery-point.ts";
 import { releaseIdOf } from "../plan/revision-name.ts";
 import { summarizeDialErrors } from "../plan/unreachable-peers.ts";
 import { publishedAnchor, supersedes } from "../sites/anchor.ts";
@@ -167,7 +172,8 @@ function recoveryPointOf({ run }: ReconcileContext, observed: ObservedState, sta
   const checkpoints = run.objects
     .childrenOf(swarmCheckpoints, run.id)
     .map((each) => readCheckpointStatus(each["status"]));
-  const input = { status, hasArchive: hasReplayableArchive(swarm.spec), reports: snapshot.reports, checkpoints };
+  const archive = { hasArchive: hasReplayableArchive(swarm.spec), hasVolume: hasArchiveVolume(swarm.spec) };
+  const input = { status, ...archive, reports: snapshot.reports, checkpoints };
   return { recoveryPoint: describeRecoveryPoint(findRecoveryPoint(input)) };
 }
 

@@ -163,6 +163,8 @@ test("every changed, missing or truncated object is named, and never read as not
         code: Code.DataLoss,
         message: expect.stringContaining(key),
       });
+      // It would try again in a few seconds, and put back a key ring that a later step has removed.
+      await archiver.stop();
     }
     writeFileSync(file, bytes);
   }

@@ -94,7 +94,7 @@ scenario("the recovery point needs a checkpoint, and is above 0 only while a pay
   for (const { pod } of archivers) await pod.hold();
   await swarm.bank(frankfurt).pay(stockholm).expectSettledOnce();
   await awaitPoint("Archive", 120);
-  expect((await swarm.cli("status")).stdout).toContain("recovery point 120 s");
+  expect((await swarm.cli("status", swarm.name)).stdout).toContain("recovery point 120 s");
   await archivers[1].pod.release();
   await awaitPoint("Archive", 0);
 });

@@ -50,7 +50,10 @@ function withCheckpoint<T>(
   });
 }
 
-/** The archive leaves out messages that were executed before. They changed nothing, and batches leave no trace. */
+/**
+ * Returns a function that executes one archived block. The archive has neither the block's batches nor its repeated
+ * messages. The state root depends on neither, so each message is executed in a batch of its own.
+ */
 function createBlockExecutor({ ledger, volume: { ids } }: ScratchState) {
   let time = 0;
   const view = createChainView(

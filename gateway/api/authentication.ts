@@ -59,6 +59,8 @@ const AMBIGUOUS = refuse(
   "this certificate speaks for several institutions: name one by its BIC, in the header x-institution",
 );
 const UNKNOWN = refuse(403, "this certificate is not in the access of any institution, or has been revoked");
+/** Its holder is still in the bank's access, so the desk would look there in vain for the cause. */
+const LISTED = refuse(403, "this certificate is on its authority's revocation list: ask your bank for a new one");
 const NOT_IN_FORCE = refuse(401, "the client certificate is not valid yet, or its authority's is not valid now");
 
 /** Who a caller without a certificate is in development, unless the header `x-principal` names another. */
@@ -137,7 +139,10 @@ interface Identity extends Pick<Grant, "institution"> {
   readonly principal: Caller["principal"];
 }
 
-/** Leaves out each bank whose authority has the certificate on its list, even if it has that authority twice. */
+/**
+ * Returns the certificate's grants, without those of any bank whose authority has revoked it. A bank may have registered
+ * one authority under two names, and then a list under either name ends both grants.
+ */
 function unrevokedGrants({ revocationLists }: GatewayContext, directory: Directory, certificate: ClientCertificate) {
   const grants = indexOf(directory).grantsOf(certificate);
   const revoked = grants.filter((grant) => revocationLists.revokes(grant, certificate));
@@ -165,6 +170,7 @@ function byCertificate(
   if (now > certificate.expires) return EXPIRED;
   const grants = unrevokedGrants(gateway, directory, certificate);
   if (grants.length === 0) {
+    if (indexOf(directory).grantsOf(certificate).length > 0) return LISTED;
     const unfit = whyUnfit(certificate);
     if (unfit) return refuse(401, unfit);
     return indexOf(directory).isComplete ? UNKNOWN : refuse(503, "this gateway cannot read the access of every bank");

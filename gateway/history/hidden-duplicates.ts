@@ -49,8 +49,9 @@ export function mayBeOldCopy(
 const MARK_REACH_MS = 365 * dayMs;
 
 /**
- * Returns `settled` for each payment that has settled at any time, in any home; undefined without an answer. In a marked
- * document, one that may have is `no-longer-known`: its bank relies on this check.
+ * Returns a verdict for each payment, or undefined if a validator or archive does not answer. It is `settled` if the
+ * payment has settled at any time, in any of its bank's homes. If the records are too short to tell, it is
+ * `no-longer-known` in a marked document, whose bank relies on this check, and `not-settled` in any other.
  */
 export async function findOldCopies(
   view: View,

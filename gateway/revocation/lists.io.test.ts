@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import type { ServerResponse } from "node:http";
 import { type ClientHttp2Session, connect } from "node:http2";
+import { text } from "node:stream/consumers";
 import { Code } from "@connectrpc/connect";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { type Issued, makeAuthority, systemAccess } from "../../lib/testing/certificates.ts";
@@ -83,6 +84,7 @@ describe.skipIf(!hasOpenssl)("revocation lists (need openssl)", () => {
     server.answer = own.toDer(own.list());
     await Promise.all(ends);
     expect([await status, await statusOf(thief)]).toEqual([Code.PermissionDenied, 403]);
+    expect(await text(thief.request({ ":path": "/institutions" }))).toContain("revocation list");
 
     server.answer = rivals.list();
     await logs("has not signed");

@@ -47,7 +47,7 @@ export class RevocationLists {
   #directory: Directory | undefined;
   /** By the bank's index and the authority's name. */
   #entries = new Map<string, Entry>();
-  /** Those of the first directory, while they are followed. */
+  /** The lists that the chain named when this gateway started, and still names. Only these delay its readiness. */
   #first: readonly Entry[] | undefined;
 
   constructor(options: Options) {
@@ -75,7 +75,7 @@ export class RevocationLists {
     const name = grant.authority?.name;
     const followed = this.#followedFor(grant);
     if (!followed || now > followed.end)
-      return `this gateway has no usable revocation list of the authority ${name}; its log says why`;
+      return `this gateway has no usable revocation list of the authority ${name}: check that the list is published and current, or ask those who run the gateway`;
     const scope = followed.list?.scope;
     return scope === undefined || pointsIn(certificate).some((point) => scope.includes(point))
       ? undefined

@@ -47,6 +47,7 @@ function isRestorable({ conditions }: SwarmCheckpointStatus): boolean {
   return complete?.status === "True" && (verified?.status === "True" || verified?.reason === "NotRequested");
 }
 
+/** Returns the recovery point if this validator's report is true. */
 function accordingTo(
   witness: Witness,
   checkpoints: readonly Saved[],

@@ -32,7 +32,8 @@ export function checkGovernorsAfter(
   verify: VerifySignature,
   { time, isCorrection }: ActionContext,
 ): string {
-  // An owner has signed its card, which names the chain and expires too.
+  // Two kinds of keys need no separate proof. A site's owner has signed its card, which names the chain and expires as
+  // a proof does. A key that a restore's correction adds must sign the recovery statement.
   const cardSigner = "card" in action ? action.card.content.site.owner : undefined;
   const proofs = "proofs" in action ? action.proofs : undefined;
   return checkGovernors(from.governance, to.governance, (key) =>

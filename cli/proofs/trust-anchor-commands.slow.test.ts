@@ -60,6 +60,12 @@ test("an expired genesis verifies nothing, and gives an anchor only with today's
     expired: false,
     fingerprint,
   });
+  async function expiryOf(file: string): Promise<number> {
+    const metrics = await run(`proof anchor show ${file} --metrics`);
+    return 1_000 * Number(/kind="trust-anchor".*stage="expiry"\} (\d+)/.exec(metrics.out)?.[1]);
+  }
+  expect(((await expiryOf("new.json")) - Date.now()) / dayMs).toBeCloseTo(13, 0);
+  expect(await expiryOf("lost.json")).toBe(0);
 });
 
 test("an anchor moves across new keys on every seat, unless validators disagree or date their blocks ahead", async () => {

@@ -112,6 +112,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm proof anchor create --genesis --fingerprint --validator": "cli/proofs/trust-anchor-commands.slow.test.ts",
   "swarm proof anchor create --sealed --genesis --validator": "e2e/extensions/post-quantum/seals.e2e.ts",
   "swarm proof anchor show": "cli/proofs/trust-anchor-commands.slow.test.ts",
+  "swarm proof anchor show --metrics": "cli/proofs/trust-anchor-commands.slow.test.ts",
   "swarm proof anchor update --validator": "cli/proofs/trust-anchor-commands.slow.test.ts",
   "swarm proof refresh --sealed": "e2e/extensions/post-quantum/seals.e2e.ts",
   "swarm proof verify --sealed": "e2e/extensions/post-quantum/seals.e2e.ts",

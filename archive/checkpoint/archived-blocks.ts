@@ -3,6 +3,7 @@
  * store that a restore has no credentials for: the replay believes only state roots that a quorum has signed.
  */
 
+import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { PaymentMessage } from "../../protocol/codec/payment-message.ts";
 import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { decodeFinalBlocks, type FinalBlock } from "../../protocol/ledger/proofs/final-blocks.ts";
@@ -23,19 +24,22 @@ const searchedHeads = 64;
 /**
  * Returns the newest intact head of each signer in each store, those that reach furthest first, and a sentence for each
  * store or head that cannot be read. A head that a thief has added therefore does not hide the archiver's.
+ * `unavailable`: the stores that have failed a request, and so may have more than was found.
  */
 export async function findArchiveViews(stores: readonly ObjectStore[], chainId: string) {
   const views: ArchiveView[] = [];
   const problems: string[] = [];
-  const note = (error: unknown): undefined => {
+  const unavailable = new Set<ObjectStore>();
+  function note(store: ObjectStore, error: unknown): undefined {
     if (!isStoreFault(error)) throw error;
+    if (error instanceof StoreError) unavailable.add(store);
     problems.push(error.message);
-  };
+  }
   async function search(store: ObjectStore): Promise<void> {
     const bySigner = new Map<string, ArchiveView>();
     let read = 0;
     for await (const key of listHeadKeys(store, chainId)) {
-      const head = await readHead(store, chainId, key).catch(note);
+      const head = await readHead(store, chainId, key).catch((error) => note(store, error));
       if (head && Number.isSafeInteger(head.height)) bySigner.getOrInsert(head.signer, { store, head });
       if (++read === searchedHeads) break;
     }
@@ -43,8 +47,8 @@ export async function findArchiveViews(stores: readonly ObjectStore[], chainId: 
     if (bySigner.size > 1) problems.push(`the heads in ${store.name} are signed by ${bySigner.size} different keys`);
     views.push(...bySigner.values());
   }
-  for (const store of stores) await search(store).catch(note);
-  return { views: views.sort((a, b) => b.head.height - a.head.height), problems };
+  for (const store of stores) await search(store).catch((error) => note(store, error));
+  return { views: views.sort((a, b) => b.head.height - a.head.height), problems, unavailable };
 }
 
 export interface ArchivedRange {

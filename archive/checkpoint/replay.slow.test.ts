@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, expect, test, vi } from "vitest";
 import { parseConfig } from "../../lib/service/config.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
+import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { describeReached } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { checkMessage, messageIdHash } from "../../protocol/codec/payment-message.ts";
 import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
@@ -240,10 +241,27 @@ test("blocks that execute well count for nothing without a quorum's certificate"
   expect(await replay()).toMatchObject({ height: middle, problems: expect.stringContaining("certificate") });
 });
 
-test("a missing archive is reported, and a state that the genesis does not name is refused", async () => {
-  const { replay, optionsOf, start, middle } = await copyStores();
-  const problems = expect.stringContaining("has no archive of this chain");
-  expect(await replay(0, [openDirectoryStore(temporaryFolder())])).toMatchObject({ height: start, problems });
+test("an archive that is missing or away gives no restore point, unless the other is read or a height is chosen", async () => {
+  const { replay, optionsOf, store, newest, start, middle, top } = await copyStores();
+  const refuse = () => Promise.reject(new StoreError("the proxy is down"));
+  const empty = openDirectoryStore(temporaryFolder());
+  const away = { ...store, get: refuse, getPart: refuse };
+  const getPart: typeof store.getPart = (key, ...part) =>
+    key === newest.ranges[0]!.ref.key ? refuse() : store.getPart(key, ...part);
+  for (const [archive, reason, height] of [
+    [empty, "NotFound", start],
+    [away, "StoreUnavailable", start],
+    [{ ...store, getPart }, "StoreUnavailable", middle],
+  ] as const) {
+    const message = expect.stringContaining(`give up all blocks after ${height},`);
+    expect(await findRestorePoint(optionsOf(0, [archive]))).toEqual({ failure: { reason, message } });
+    expect(await replay(height, [archive])).toMatchObject({ height });
+  }
+  expect(await replay(0, [away, store])).toMatchObject({ height: top, problems: expect.stringContaining("proxy") });
+});
+
+test("a state that the genesis does not name is refused", async () => {
+  const { optionsOf, middle } = await copyStores();
   const wrong = { height: middle, stateRoot: "ab".repeat(32) };
   expect(await withRestoredState(optionsOf(), wrong, assert.fail as never)).toMatchObject({
     failure: { reason: "Forged" },

@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { runToCompletion } from "../../lib/async/cooperative-scheduler.ts";
-import { type Failure, failed } from "../../protocol/checkpoint/errors.ts";
+import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { RunOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
 import { buildBatch } from "../../protocol/codec/batch.ts";
 import { messageHash, type PaymentMessage } from "../../protocol/codec/payment-message.ts";
@@ -76,7 +76,7 @@ function createBlockExecutor({ ledger, volume: { ids } }: ScratchState) {
 
 /**
  * Executes the blocks up to `end`, or as many as are good. Returns the newest certified state, which may be below the
- * ledger's, and a sentence if something was wrong with the blocks above it.
+ * ledger's, and a sentence if something was wrong with the blocks above it. `isUnavailable`: the store failed a request.
  */
 async function executeArchive(options: ReplayOptions, state: ScratchState, archive: ArchiveView, end: number) {
   const { ledger } = state;
@@ -111,14 +111,16 @@ async function executeArchive(options: ReplayOptions, state: ScratchState, archi
     }
     return forgery;
   }
+  let isUnavailable = false;
   const fault = await executeAll().catch((error: Error) => {
     if (error instanceof StorageFaultError || options.signal.aborted) throw error;
+    isUnavailable = error instanceof StoreError;
     // Forged blocks and catalogs can break any assumption of the code that reads them.
     return isStoreFault(error)
       ? error.message
       : `the archive's block ${ledger.executed.height + 1} cannot be executed: ${error.message}`;
   });
-  return { kind: "executed", certified: roots.verify().certified, fault } as const;
+  return { kind: "executed", certified: roots.verify().certified, fault, isUnavailable } as const;
 }
 
 /** Opens the configured manifest, or else the store's newest that is not above `height`. */
@@ -138,7 +140,10 @@ async function openStart({ config, store }: ReplayOptions, height: number): Prom
   return failed("NotFound", `the checkpoint is of height ${opened.manifest.height}: name one up to height ${height}`);
 }
 
-/** The command `replay`: finds the newest certified state that the archives lead to, up to the configured height. */
+/**
+ * The command `replay`: finds the newest certified state that the archives lead to, up to the configured height. Fails
+ * if it can read none of them, because an outage or a wrong prefix must not undo the payments that they hold.
+ */
 export async function findRestorePoint(options: ReplayOptions): Promise<RunOutcome> {
   const { chainId, height } = options.config;
   const limit = height === 0 ? Number.POSITIVE_INFINITY : height;
@@ -146,19 +151,25 @@ export async function findRestorePoint(options: ReplayOptions): Promise<RunOutco
   if (opened.kind === "failed") return toFailedOutcome(opened);
   const start = await withCheckpoint(options, opened, async ({ ledger }) => trackCertifiedRoots(ledger).verify());
   if ("kind" in start) return toFailedOutcome(start);
-  const { views, problems } = await findArchiveViews(options.archives, chainId);
+  const { views, problems, unavailable } = await findArchiveViews(options.archives, chainId);
   let best: ReachedState = start.certified;
   for (const view of views) {
     const end = Math.min(limit, view.head.height);
     if (end <= best.height) break;
     const result = await withCheckpoint(options, opened, (state) => executeArchive(options, state, view, end));
     if (result.kind === "failed") return toFailedOutcome(result);
-    const { certified, fault } = result;
+    const { certified, fault, isUnavailable } = result;
+    if (isUnavailable) unavailable.add(view.store);
     if (certified.height > best.height) best = certified;
     // A chosen height may be one whose root no header names. That is no fault of the archive.
     const isUncertified = end < limit && certified.height < end;
     const reason = fault ?? (isUncertified ? "no certificate in the archive proves a later state" : undefined);
     if (reason) problems.unshift(`the replay of ${view.store.name} stops after block ${certified.height}: ${reason}`);
+  }
+  if (options.archives.length > 0 && best.height < limit && views.every(({ store }) => unavailable.has(store))) {
+    const choice = `To give up all blocks after ${best.height}, ask for that height (spec.restoreFrom.height)`;
+    const reason = unavailable.size > 0 ? "StoreUnavailable" : "NotFound";
+    return toFailedOutcome(failed(reason, `no archive can be read to its end. ${choice}. ${problems.join("; ")}`));
   }
   const archiveHeight = views[0]?.head.height ?? 0;
   if (views.length > 0 && archiveHeight < best.height)

@@ -182,14 +182,14 @@ function runPod(input: RunInput, platform: Platform): KubeObject {
   const archives = archivesOf(input);
   // Only the archiver's account may assume the archive's role. It has the checkpoints' role too, for the audit trails.
   const needsRole = archives.some(({ s3 }) => s3.credentialsSecret === undefined);
-  const serviceAccountName = needsRole ? spec.archive?.podTemplate.serviceAccountName : undefined;
+  const serviceAccountName = spec.archive?.podTemplate.serviceAccountName;
   return buildPod({
     swarm,
     owner,
     component: "checkpoint",
     name,
     labels,
-    template: { ...templateOf(spec), ...(serviceAccountName && { serviceAccountName }) },
+    template: { ...templateOf(spec), ...(needsRole && { serviceAccountName }) },
     // A restore must not depend on a region that the disaster may have taken.
     placements: isRestoring(input) ? [] : auditPlacements(spec),
     access: spec,

@@ -481,7 +481,10 @@ or max by (swarm) (${of("storage_remembered_ids")} / ${of("capacity_remembered_i
     alert: "RecoveryPointTooOld",
     severity: "warning",
     // Without an archive the point is as old as the schedule allows, which SwarmCheckpointStale watches.
-    expr: `max by (swarm) (${of("operator_recovery_point_seconds", { basis: ["Archive", "None", "Unknown"] })}) > 300`,
+    // Without a quorum it is always unknown, and that outage has an alert of its own.
+    expr: `max by (swarm) (${of("operator_recovery_point_seconds", { basis: ["Archive", "None"] })}) > 300
+or
+max by (swarm) (${of("operator_recovery_point_seconds", { basis: "Unknown" })}) unless on (swarm) ${noQuorum}`,
     forMinutes: 10,
     summary: `A restore of ${swarm} would lose more than five minutes`,
     description:

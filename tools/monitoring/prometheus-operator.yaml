@@ -494,7 +494,10 @@ spec:
             description: The condition CheckpointFresh says why. What the store lacks would be lost with all volumes.
             runbook_url: /d/swarm-runbooks?viewPanel=810794&section=swarmcheckpointstale
         - alert: RecoveryPointTooOld
-          expr: max by (swarm) (operator_recovery_point_seconds{basis=~"Archive|None|Unknown"}) > 300
+          expr: |-
+            max by (swarm) (operator_recovery_point_seconds{basis=~"Archive|None"}) > 300
+            or
+            max by (swarm) (operator_recovery_point_seconds{basis="Unknown"}) unless on (swarm) operator_swarm_condition{condition="QuorumAvailable",status=~"False|Unknown"}
           for: 10m
           labels:
             severity: warning

@@ -563,6 +563,8 @@ tests:
     input_series:
       - { series: 'operator_recovery_point_seconds{swarm="b/late",basis="Archive"}', values: 301x20 }
       - { series: 'operator_recovery_point_seconds{swarm="b/dark",basis="Unknown"}', values: Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf }
+      - { series: 'operator_recovery_point_seconds{swarm="b/down",basis="Unknown"}', values: Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf }
+      - { series: 'operator_swarm_condition{swarm="b/down",condition="QuorumAvailable",status="False"}', values: 1x20 }
       - { series: 'operator_recovery_point_seconds{swarm="b/well",basis="Archive"}', values: 70x20 }
       - { series: 'operator_recovery_point_seconds{swarm="b/pilot",basis="Checkpoint"}', values: 7200x20 }
     alert_rule_test:

@@ -7,6 +7,7 @@ import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
 import { serveProbes } from "../../../lib/service/probes.ts";
 import { findFreePort } from "../../../lib/testing/free-port.ts";
 import { install } from "../../../testkit/programs/programs.ts";
+import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
 import { type Swarm, startSwarm } from "../../../testkit/swarm/swarm.ts";
 import { startFakeAlertmanager } from "./fake-alertmanager.ts";
@@ -29,6 +30,8 @@ export async function startMonitoredSwarm(
   defer(stopSwarm);
   const swarm = await startSwarm("quickstart", spec, { linked: true, directory: join(directory, "swarm") });
   running.defer(swarm.close);
+  // Without a checkpoint the recovery point is infinite, and its alert fires.
+  await takeCheckpoint(swarm, "first");
   const probes = await serveProbes({ host: "127.0.0.1", port: 0 }, { scrape: swarm.cluster.metrics.scrape });
   running.defer(() => probes.close());
   const pager = await startFakeAlertmanager();

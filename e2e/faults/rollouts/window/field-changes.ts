@@ -126,6 +126,7 @@ export const unchangedFields: Readonly<Record<string, string>> = {
   "restoreFrom.checkpoint": "Only a restored swarm has it.",
   "restoreFrom.objectStore": "Only a restored swarm has it.",
   "restoreFrom.manifest": "Only a restored swarm has it.",
+  "restoreFrom.height": "Only a restored swarm has it.",
   "podTemplate.sidecars": "The devnet runs no other images.",
   "tls.issuerRef": "It needs cert-manager.",
 };

@@ -32,13 +32,10 @@ export async function readBooks({ target, books, feeds, readDay }: AuditOptions)
         isEnd = page.entries.length === 0;
       }
     for (const account of accountNames) {
-      const read = async (document: string, query: string) => {
+      const read = async (document: string, query: string, ...also: number[]) => {
         const path = `/accounts/EUR/${document}?details=false&${query}${account && `&account=${account}`}`;
         const response = await bank.send(path);
-        assert(
-          response.status === 200 || response.status === 204,
-          `${path} of ${bic}: ${response.status} ${response.body}`,
-        );
+        assert([200, 204, ...also].includes(response.status), `${path} of ${bic}: ${response.status} ${response.body}`);
         return response;
       };
       const name = `camt.054 ${account}`;
@@ -48,8 +45,9 @@ export async function readBooks({ target, books, feeds, readDay }: AuditOptions)
         isEnd = status === 204;
       }
       for (const date of books.daysWithoutStatement(bic, account, today)) {
-        const { body } = await read("statement", `date=${date}`);
-        books.bookStatement(bic, account, date, body);
+        // A gateway that is a block behind has not seen the close yet.
+        const { status, body } = await read("statement", `date=${date}`, 409);
+        if (status === 200) books.bookStatement(bic, account, date, body);
       }
     }
   }

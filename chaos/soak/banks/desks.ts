@@ -79,6 +79,7 @@ export function deskStories({ target, books, today, count, hasScreening }: DeskO
         from,
         to,
         uetr: outcome.uetr,
+        messageId: outcome.id,
         pendingId: outcome.pendingId,
       }
     );
@@ -97,19 +98,26 @@ export function deskStories({ target, books, today, count, hasScreening }: DeskO
 
   async function returned() {
     const payment = await payBank(stockholm, frankfurt);
-    if (payment) await order(frankfurt, "return", { payment, reason: "AC04", amount: payment.amount, date: today() });
+    if (payment)
+      await order(frankfurt, "return", {
+        payment: { ...payment, messageId: undefined },
+        reason: "AC04",
+        amount: payment.amount,
+        date: today(),
+      });
   }
 
   async function queued() {
     const payment = await payBank(newYork, frankfurt, uncovered);
     if (payment?.pendingId) await order(newYork, "move", { payment, place: "end" });
-    // One that an interrupted session has left would block the queue, so all are cancelled.
+    if (payment) await order(newYork, "recall", { payment, reason: "DUPL" });
+    // One that an interrupted session has left would block the queue. A gateway may still list the one just cancelled.
     const { payments } = await target.bank(newYork).get("/pending?queue=EUR");
-    for (const { amount, uetr } of [...payments, ...(payment ? [payment] : [])])
-      if (amount === uncovered) {
-        const blocking = { type: "pacs.009", from: newYork, to: frankfurt, amount, currency: "EUR", uetr };
+    for (const { amount, uetr, messageId } of payments) {
+      const blocking = { type: "pacs.009", from: newYork, to: frankfurt, amount, currency: "EUR", uetr, messageId };
+      if (amount === uncovered && uetr !== payment?.uetr)
         await order(newYork, "recall", { payment: blocking, reason: "DUPL" });
-      }
+    }
   }
 
   async function liquidity() {

@@ -19,9 +19,9 @@ const plots: readonly { readonly id: Metric; readonly title: string; readonly un
 const style = `
   body { font: 15px/1.45 system-ui, sans-serif; color: #222; max-width: 1100px; margin: 2em auto; padding: 0 1em }
   h2 { font-size: 1.05em; margin: 1.6em 0 0.3em }
-  table { border-collapse: collapse; width: 100% }
-  th, td { text-align: left; vertical-align: top; padding: 0.3em 1em 0.3em 0; border-top: 1px solid #ddd; white-space: nowrap }
-  td:last-child { white-space: pre-line; overflow-wrap: anywhere; width: 100% }
+  .list { border-collapse: collapse; width: 100% }
+  .list :is(th, td) { text-align: left; vertical-align: top; padding: 0.3em 1em 0.3em 0; border-top: 1px solid #ddd; white-space: nowrap }
+  .list td:last-child { white-space: pre-line; overflow-wrap: anywhere; width: 100% }
   details { margin-top: 1em }
   .passed { color: #00694d } .failed { color: #b02a00 } .unknown { color: #7a5c00 }`;
 
@@ -69,13 +69,13 @@ export function writePage(summary: Summary, { state, checks }: Verdict): string 
 <style>${read("uplot/dist/uPlot.min.css")}${style}</style></head>
 <body><main>
 <h1>Soak: <span class="${state}">${state}</span></h1>
-<table>${checkRows.join("\n")}</table>
+<table class="list">${checkRows.join("\n")}</table>
 <p>Seed ${plan.seed}. A vertical line marks where the run was resumed. Drag to zoom, and double-click to see all again.</p>
 ${latency}
 <h2>Faults: blue if they happened, grey if they were missed or interrupted</h2><div id="faults"></div>
 ${others.join("\n")}
-<details><summary>All ${faults.length} faults</summary><table>${faultRows.join("\n")}</table></details>
-<details><summary>Operations, and accepted messages</summary><table>${plan.operations.map((kind) => row(kind, operations.get(kind) ?? 0)).join("\n")}</table></details>
+<details><summary>All ${faults.length} faults</summary><table class="list">${faultRows.join("\n")}</table></details>
+<details><summary>Operations, and accepted messages</summary><table class="list">${plan.operations.map((kind) => row(kind, operations.get(kind) ?? 0)).join("\n")}</table></details>
 </main>
 <script id="data" type="application/json">${JSON.stringify(data).replaceAll("<", "\\u003c")}</script>
 <script>${read("uplot/dist/uPlot.iife.min.js")}</script>

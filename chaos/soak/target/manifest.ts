@@ -1,6 +1,7 @@
 /** The swarm on which a soak runs: the quickstart's seats, with three banks that use every feature. */
 import { accessFor } from "../../../testkit/swarm/bank-access.ts";
 import { oneGovernor } from "../../../testkit/swarm/governance.ts";
+import { addGovernorsProof } from "../../../testkit/swarm/governor-keys.ts";
 import { deriveManifest, frankfurt, newYork, stockholm } from "../../../testkit/swarm/manifests.ts";
 import { banks, openingBalance, threeBanks } from "../../../testkit/swarm/three-banks.ts";
 
@@ -42,5 +43,6 @@ export function soakManifest(screeningUrl?: string) {
     archive: { intervalSeconds: 2 },
     rollout: rolloutSpec,
   });
+  addGovernorsProof(swarmName, manifest.spec.genesis.governance);
   return { ...manifest, metadata: { name: swarmName } };
 }

@@ -85,5 +85,5 @@ function judgeCoverage(kinds: readonly string[], countOf: (kind: string) => numb
   const missing = kinds.filter((kind) => countOf(kind) === 0);
   if (missing.length > 0) return result(isOver ? "failed" : "unknown", `never happened: ${missing.join(", ")}`);
   if (kinds.length === 0) return result("unknown", "none was asked for");
-  return result("passed", `${totalOf(kinds.map(countOf))} of ${kinds.length} kinds`);
+  return result("passed", `${totalOf(kinds.map(countOf))} in all, of ${kinds.length} kinds`);
 }

@@ -3,10 +3,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { recordBound } from "../../testkit/bounds.ts";
-import { governorSeed, publicKeyOf, signChange } from "../../testkit/swarm/governance.ts";
+import { govern, governorSeed, publicKeyOf, signChange } from "../../testkit/swarm/governance.ts";
 import { proveKeyFile } from "../../testkit/swarm/governor-keys.ts";
 import { frankfurt } from "../../testkit/swarm/manifests.ts";
-import { startSwarm } from "../../testkit/swarm/swarm.ts";
+import { launchSwarm, startSwarm } from "../../testkit/swarm/swarm.ts";
 
 const secondSeed = "0a".repeat(32);
 const keys = [governorSeed, secondSeed].map(publicKeyOf);
@@ -55,4 +55,29 @@ test("a refused or superseded request shows its reason, and a granted one is nev
   await expectOutcome(bank, order, /granted/);
   await expectOutcome(bank, { ...order, signedAt: order.signedAt - 1 }, /superseded: Another transaction/);
   await expectOutcome(bank, order, /granted/);
+});
+
+test("no key governs before it has proven itself, from the founding on", async () => {
+  const founder = { keys: [publicKeyOf(secondSeed)] };
+  await using swarm = await launchSwarm("quickstart", { genesis: { governance: founder }, gateway: { replicas: 0 } });
+  async function prove(seed: string, chain: string): Promise<string> {
+    writeFileSync(join(swarm.directory, "key.hex"), seed);
+    return (await swarm.cli("key", "prove", "key.hex", "--chain", chain)).stdout.trim();
+  }
+  await swarm.waitForStatus("the founding waits", ({ conditions }) =>
+    JSON.stringify(conditions ?? []).includes("swarm key prove FILE --chain quickstart"),
+  );
+  await swarm.patchSpec({ genesis: { governance: { proofs: [await prove(secondSeed, "quickstart")] } } });
+  await swarm.ready();
+
+  writeFileSync(join(swarm.directory, "next.proof"), await prove(governorSeed, swarm.status()!.chainId!));
+  async function handOverTo(key: string): Promise<string> {
+    const change = { kind: "set-governance", threshold: 1, keys: [key] };
+    return (await signChange(swarm, "propose", secondSeed, change, "--proof", "next.proof", ...againstHangs)).stdout;
+  }
+  const next = publicKeyOf(governorSeed);
+  expect(await handOverTo(`${next.slice(0, -1)}0`)).toMatch(/refused: .* has no proof that it can sign/);
+  expect(await handOverTo(next)).toContain("granted");
+  await swarm.waitForStatus("the new governor", ({ governance }) => governance?.keys[0] === next);
+  await govern(swarm, { kind: "suspend-institution", bic: frankfurt });
 });

@@ -33,7 +33,6 @@ function quickstart(): ValidatorSwarm {
     ...swarm.spec.genesis,
     institutions,
     delegate,
-    governance: { threshold: 1, keys: [modelKey.publicKey] },
   };
   const authority = { keySecretName: "quickstart-governance" };
   return {

@@ -11,6 +11,7 @@ import { readSample } from "../../operator/api/testing/samples.ts";
 import { swarmExports } from "../../operator/kube/kinds.ts";
 import { startPostgres } from "../../testkit/servers/postgres.ts";
 import { readExtension } from "../../testkit/swarm/extensions.ts";
+import { oneGovernor } from "../../testkit/swarm/governance.ts";
 import { deriveManifest, frankfurt, newYork, singapore, stockholm } from "../../testkit/swarm/manifests.ts";
 import { objectsOf } from "../../testkit/swarm/objects.ts";
 import { reservePorts } from "../../testkit/swarm/ports.ts";
@@ -90,7 +91,7 @@ const production: Variant = async (launch) => {
       second: null,
       zones: null,
     },
-    genesis: { delegate: { key: null } },
+    genesis: { delegate: { key: null }, governance: oneGovernor },
   };
   return [await launch(manifest, spec)];
 };

@@ -1,11 +1,13 @@
 /** Chooses a swarm's genesis: its own, or the one that `swarm site join` has handed over. */
 
+import { invalid } from "../genesis-document.ts";
 import { inheritFromHub } from "../observe/hub-and-shards.ts";
 import type { Validators } from "../observe/validator-client-interface.ts";
 import type { MemberChange } from "../plan/governance-transaction-types.ts";
 import type { Snapshot } from "../plan/observed-state-types.ts";
 import { buildCard } from "../sites/card.ts";
 import { foundAlone } from "../sites/found.ts";
+import { checkFoundingGovernors } from "../sites/founding-governors.ts";
 import { checkJoin } from "../sites/join.ts";
 import { joinRecord } from "../sites/records.ts";
 import type { ApplyContext } from "./context.ts";
@@ -51,7 +53,10 @@ export async function chooseGenesis(
     const inherited = inheritFromHub(context, spec.links[0], context.now());
     return inherited.kind === "ok" ? foundAlone({ ...input, ...inherited, time: context.now() }) : inherited;
   }
-  if (!spec.site && !spec.restoreFrom) return foundAlone({ ...input, time: context.now() });
+  if (!spec.site && !spec.restoreFrom) {
+    const unproven = checkFoundingGovernors(spec.genesis.governance, input.name, context.now());
+    return unproven === "" ? foundAlone({ ...input, time: context.now() }) : invalid(unproven);
+  }
   const built = buildCard(input);
   if (built.kind !== "ok") return built;
   const request = joinRecord.read(swarm, objects) ?? { genesis: "" };

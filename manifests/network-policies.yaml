@@ -127,6 +127,18 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
+  name: swarm-archivers
+spec:
+  podSelector: &archivers { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: archiver } }
+  policyTypes: [Egress]
+  egress:
+    # After a restore, a zone's archiver fetches the blocks that it lacks from the main one.
+    - ports: [{ port: 7101, protocol: TCP }]
+      to: [{ podSelector: *archivers }]
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
   name: swarm-exporters
 spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: validator-swarm, app.kubernetes.io/component: exporter } }

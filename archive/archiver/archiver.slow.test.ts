@@ -326,7 +326,14 @@ test("an archiver that dies at any write, and two at once, leave one complete ar
       followLock() {},
       heads: openHeads(unlocked, keyStore),
     };
-    await extendArchive({ chain, config, ...stores, sources: [source], onProblem: expect.fail }).catch(() => deaths++);
+    await extendArchive({
+      chain,
+      config,
+      ...stores,
+      sources: [source],
+      mainArchivers: [],
+      onProblem: expect.fail,
+    }).catch(() => deaths++);
   }
   expect(deaths).toBeGreaterThan(4);
   const both = [await start(), await start()];

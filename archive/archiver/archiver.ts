@@ -108,7 +108,7 @@ export async function startArchiver(
       const sources = connections.own();
       const otherSites = config.otherSites && { ...config.otherSites, sources: slowLast(connections.remote) };
       isBehind = await destination
-        .step({ config, sources: slowLast(sources), otherSites })
+        .step({ config, sources: slowLast(sources), mainArchivers: connections.mainArchivers, otherSites })
         .finally(() => report(sources));
       log("archived", { height: height() });
     }

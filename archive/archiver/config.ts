@@ -30,6 +30,11 @@ export const archiverSchema = z.strictObject({
     .array(z.strictObject({ identity: z.string().min(1).max(253).describe("The validator's name."), url }))
     .max(maxIdentities)
     .describe("Validators to read from. Without any, the archive is only served."),
+  mainArchivers: z
+    .array(url)
+    .max(2)
+    .default([])
+    .describe("For a zone's archiver: where it fetches the blocks that a restore has replayed and its archive lacks."),
   otherSites: z
     .strictObject({
       institutions: z.array(z.string()).describe("BICs of this site's institutions."),
@@ -51,7 +56,7 @@ export const archiverSchema = z.strictObject({
   log: logging,
   healthPort: port.optional().describe("Plain HTTP port for probes, which answers while the process serves calls."),
   tls: tlsFiles
-    .extend({ operators: subjects, gateways: subjects, readers: subjects })
+    .extend({ operators: subjects, gateways: subjects, readers: subjects, archivers: subjects })
     .optional()
     .describe("PEM files, used as client and as server, and the subjects with a role as at validators."),
   destination: destinationSchema.describe("Store for blocks and private payloads."),

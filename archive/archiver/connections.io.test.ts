@@ -17,7 +17,7 @@ test("rounds share a connection until the validators or the certificates change,
   let open: Connections | undefined;
   async function round(identity: string, cert: string): Promise<number> {
     const pems = { cert, key: "", ca };
-    open = renewConnections(open, { validators: [{ identity, url }] }, pems, stopping.signal);
+    open = renewConnections(open, { validators: [{ identity, url }], mainArchivers: [] }, pems, stopping.signal);
     await open.own()[0]!.admin.reportArchive({});
     return sessions.length;
   }

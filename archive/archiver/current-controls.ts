@@ -9,8 +9,7 @@ import type { BlobReader } from "./blobs.ts";
 import { type ArchiveHead, loadHead } from "./head.ts";
 import { type Banks, findWeakened } from "./retention.ts";
 import type { ArchiveSnapshot } from "./snapshot.ts";
-import { type ArchiveSource, fetchNextRange } from "./sources.ts";
-import { followerStateOf } from "./writer.ts";
+import { type ArchiveSource, fetchNextRange, followerStateOf } from "./sources.ts";
 
 /** Age beyond which a header may come from validators that are cut off, ms. An idle chain has a block a minute. */
 const maxHeaderAgeMs = 300_000;

@@ -79,7 +79,7 @@ export function openArchiveStores(config: ArchiverConfig, signal?: AbortSignal, 
   return Promise.all((config.second ? [config, config.second] : [config]).map(open));
 }
 
-type Round = Pick<WriterContext, "config" | "sources" | "otherSites">;
+type Round = Pick<WriterContext, "config" | "sources" | "mainArchivers" | "otherSites">;
 
 interface Surroundings {
   readonly chain: () => FollowedChain;
@@ -223,13 +223,14 @@ export class Destination {
   }
 
   /** Adds a segment, deletes what is due, and fills gaps. Returns whether more is waiting; rejects with the first failure. */
-  async step({ config, sources, otherSites }: Round): Promise<boolean> {
+  async step({ config, sources, mainArchivers, otherSites }: Round): Promise<boolean> {
     const other = this.other && { ...this.other.stores, snapshot: this.other.snapshot };
     const context = {
       ...this.stores,
       chain: this.chain(),
       config,
       sources,
+      mainArchivers,
       otherSites,
       other,
       // After a long absence the other's archive is the better source: it lacks what has been erased since.

@@ -15,6 +15,7 @@ import { SettlementService } from "../../protocol/proto/validator/v1/validator_p
 import { rpcLimits } from "../../validator/config.ts";
 import type { ReceivedQuery } from "../../validator/driver/service-interfaces.ts";
 import {
+  archiverZoneOf,
   type Caller,
   callerKey,
   groupOf,
@@ -224,12 +225,13 @@ const maxBytesByMethod: Readonly<Record<string, number>> = {
 };
 
 export async function startArchiveServer(config: ArchiverConfig, archive: ServedArchive, log: Log): Promise<RpcServer> {
-  const { operators = [], gateways = [], readers = [] } = config.tls ?? {};
+  const { operators = [], gateways = [], readers = [], archivers = [] } = config.tls ?? {};
   const limits = rpcLimits.parse({});
   const keysOf = createKeyCache();
   const services = createReadServices(archive, keysOf);
   const named = [...operators, ...gateways, ...readers];
-  const isKnown = (caller: Caller) => isKnownCaller(caller, named, services.directory);
+  const isArchiver = (caller: Caller) => archiverZoneOf(caller, archivers) !== undefined;
+  const isKnown = (caller: Caller) => isArchiver(caller) || isKnownCaller(caller, named, services.directory);
   const calls = createMiddleware({
     metrics: noMetrics,
     log,
@@ -265,7 +267,7 @@ export async function startArchiveServer(config: ArchiverConfig, archive: Served
         return undefined;
       }
     },
-    hasRole: (caller) => mayOperate(caller, named) || groupOf(caller) !== undefined,
+    hasRole: (caller) => mayOperate(caller, named) || groupOf(caller) !== undefined || isArchiver(caller),
     gateways,
     maxRequestBytes: (method) => maxBytesByMethod[method] ?? 4 << 10,
     shed() {},
@@ -277,6 +279,7 @@ export async function startArchiveServer(config: ArchiverConfig, archive: Served
         operators,
         gateways,
         readers,
+        archivers,
         auditAccess: archive.onRead,
       });
       routeLists(router, {

@@ -16,12 +16,19 @@ import { messageHash } from "../../protocol/codec/payment-message.ts";
 import { decodePrivatePayload, hasPrivatePayload, matchesMessage } from "../../protocol/codec/private-payload.ts";
 import { type FollowedChain, timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { sha256 } from "../../protocol/crypto/hash.ts";
+import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import { type ProvenRange, verifyRange } from "../../protocol/ledger/proofs/block-range.ts";
 import { maxRangeBytes, type RangeBlock } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { decodeDirectory, type ProvenDirectory } from "../../protocol/ledger/proofs/proven-directory.ts";
 import { type TrustAnchor, verifySettledHeader } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { decodeHandover, type Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
-import { type TrustedSet, verifyHandover } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import {
+  genesisAnchor,
+  parseHandoverSet,
+  type TrustedSet,
+  trustedSetOf,
+  verifyHandover,
+} from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { provesComponent } from "../../protocol/ledger/trees/state-root.ts";
 import type { GetBlockRangeResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { type TrailSource, trailReaderOf } from "../trails/trail-source.ts";
@@ -30,6 +37,7 @@ import { areBlocksOfRange } from "./final-blocks.ts";
 import { ownedItems, type PrivateWriter } from "./personal-data.ts";
 import type { MessageUse } from "./remote-payloads.ts";
 import { hasAlteredSignature } from "./second-signatures.ts";
+import type { ArchiveSnapshot } from "./snapshot.ts";
 
 export interface ArchiveSource extends TrailSource {
   readonly settlement: Pick<SettlementClient, "getBlockRange" | "getSeal">;
@@ -162,6 +170,17 @@ export async function fetchRangeToArchive(
     );
     return unproven;
   });
+}
+
+/** Returns what an archive knows at a height. Without a snapshot, it trusts the set of the genesis. */
+export function followerStateOf(
+  { genesis, chainId }: FollowedChain,
+  height: number,
+  snapshot: ArchiveSnapshot | undefined,
+): FollowerState {
+  const set = snapshot && parseHandoverSet(snapshot.newest);
+  const trusted = set ? trustedSetOf(set, snapshot.newest.header) : genesisAnchor(genesis, chainId, signatureChecks);
+  return { height, trusted, handovers: snapshot?.handovers ?? [], directory: snapshot?.directory };
 }
 
 /** Returns the messages that have a private payload. `zones`: the chain's residency zones. */

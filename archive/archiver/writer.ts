@@ -46,6 +46,7 @@ import {
   fetchFromOwnSite,
   fetchNextRange,
   fetchRangeToArchive,
+  followerStateOf,
   messagesWithPayload,
   NoSourceError,
 } from "./sources.ts";
@@ -64,6 +65,8 @@ export interface WriterContext {
   /** True if `other` is asked only for what validators lack, so that a fault of its archiver is not copied. */
   readonly prefersValidators?: boolean;
   readonly sources: Iterable<ArchiveSource>;
+  /** For a zone's archiver. They serve the blocks that a restore has replayed, which no validator has. */
+  readonly mainArchivers: readonly ArchiveSource[];
   readonly otherSites?: OtherSites | undefined;
   /** Called for a fault that does not stop the archiving. */
   readonly onProblem: (message: string) => void;
@@ -158,20 +161,29 @@ async function appendNext(context: WriterContext, head: ArchiveHead): Promise<Ap
 }
 
 async function appendFromValidators(context: WriterContext, head: ArchiveHead): Promise<Appended> {
-  const { chain, sources, other } = context;
+  const { chain, sources, mainArchivers } = context;
+  const isFromMain = (height: number) => mainArchivers.length > 0 && height <= (chain.genesis.restored?.height ?? 0);
   try {
     return await appendSegment(context, head, {
-      nextRange: (state) => fetchRangeToArchive(sources, state, chain, context.onProblem),
+      // Archivers serve no final blocks, and a zone's archive is never replayed.
+      nextRange: (state) =>
+        isFromMain(state.height + 1)
+          ? fetchNextRange(mainArchivers, state, chain.anchor)
+          : fetchRangeToArchive(sources, state, chain, context.onProblem),
       async storePayloads(fetched, writer) {
         const missing: (readonly Place[])[] = [];
-        for (const each of fetched) missing.push(await fetchPrivatePayloads(context, each, writer));
+        for (const each of fetched) {
+          // The validators of a restored chain have no earlier payloads, so none of them is waited for.
+          const holders = isFromMain(each.range.first) ? [] : sources;
+          missing.push(await fetchPrivatePayloads({ ...context, sources: holders }, each, writer));
+        }
         return missing.flat();
       },
       nextSeal: (snapshot) => archiveSeal(chain, sources, snapshot),
     });
   } catch (error) {
     if (!(error instanceof NoSourceError) || error.keptFrom === undefined || head.catalog.length > 0) throw error;
-    const theirs = await findBeginning(chain, other);
+    const theirs = await findBeginning(context);
     const beganAlone = theirs === "unknown";
     if (theirs && !beganAlone && hasBlockAfter(theirs, head)) throw error;
     // An archive that is added to an old chain begins with the oldest kept block. Later it never skips one.
@@ -181,16 +193,6 @@ async function appendFromValidators(context: WriterContext, head: ArchiveHead): 
     const from = followsOther ? theirs.from : error.keptFrom;
     return { head: { ...beginningAt(head, from), beganAlone }, isBehind: true };
   }
-}
-
-export function followerStateOf(
-  { genesis, chainId }: FollowedChain,
-  height: number,
-  snapshot: ArchiveSnapshot | undefined,
-): FollowerState {
-  const set = snapshot && parseHandoverSet(snapshot.newest);
-  const trusted = set ? trustedSetOf(set, snapshot.newest.header) : genesisAnchor(genesis, chainId, signatureChecks);
-  return { height, trusted, handovers: snapshot?.handovers ?? [], directory: snapshot?.directory };
 }
 
 const isCaughtUp = ({ range }: FetchedRange) => range.last === range.proof.header.rootHeight;

@@ -58,6 +58,7 @@ export function planSwarmCheckpoints(input: CheckpointsInput, now: number): Plan
       createdAt: Date.parse(creationTimestamp) || 0,
       generation,
       chainId,
+      isRestored: spec.restoreFrom !== undefined,
       height,
       held,
       refusal,

@@ -113,6 +113,13 @@ test("the archiver accepts the configurations", () => {
   expect(configOf("eu-zone")).toMatchObject({ zone: "EU", keys: { s3: { bucket: "bank-settlement-keys-eu" } } });
 });
 
+test("a zone's archiver may fetch blocks from the main ones", () => {
+  expect(configOf("eu-zone-2").mainArchivers).toEqual([urlOf("main"), urlOf("main-2")]);
+  const { mainArchivers, tls } = configOf("main");
+  const subject = "CN=production-archive-2,OU=zone-EU,O=bank";
+  expect([mainArchivers, archiverZoneOf({ kind: "certificate", subject }, tls!.archivers)]).toEqual([[], "EU"]);
+});
+
 test("a second destination reaches only the archiver that names it, so a zone's data stays in the zone", () => {
   const archive = { ...spec.archive!, second: { objectStore: "spare", keyStore: "spare-keys" } };
   const config = JSON.parse(textAt(objectOf("ConfigMap", "main", archive)["data"], "config.json"));

@@ -24,6 +24,7 @@ import {
 import {
   archiveName,
   archiverLabel,
+  archiverSubjects,
   archiveSubject,
   archiveTlsSecret,
   configAnnotation,
@@ -227,7 +228,7 @@ function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platf
   const trails = trailBucketOf(spec, instance);
   const second = instance.second && destinationConfig(instance.second, "data", "second-store-keys");
   const { gateways, readers } = clientSubjects(name, namespace, spec);
-  const roles = { operators: [operatorSubject], gateways, readers };
+  const roles = { operators: [operatorSubject], gateways, readers, archivers: archiverSubjects(name, namespace) };
   return {
     zone: instance.name,
     listen: { host: platform.bindAddress, port: addressOf(swarm, instance, platform).port },
@@ -277,6 +278,11 @@ function configOf(input: ArchiverInput, instance: Instance, platform: Platform) 
       identity,
       url: platform.rpcUrl({ identity, swarm: name, namespace }),
     })),
+    ...(instance.name !== "" && {
+      mainArchivers: instancesOf(spec).flatMap((each) =>
+        each.name === "" ? addressOf(swarm, each, platform).url : [],
+      ),
+    }),
     otherSites: otherSitesOf(input),
     // A verifier accepts only those gaps that the validator has recorded for its own volume.
     ...(auditGigabytes && { trailBytes: 1e9 * Math.max(auditGigabytes, (spec.audit?.gigabytes ?? 2) + 1) }),

@@ -269,6 +269,10 @@ export const archiveTlsSecret = (swarm: string, zone = "", isSecond = false) =>
 export const archiveSubject = (swarm: string, namespace: string, zone = "", isSecond = false) =>
   `CN=${swarm}-archive${isSecond ? "-2" : ""}${zone && `,OU=zone-${zone}`},O=${namespace}`;
 
+/** The subjects that a server lists for the role `archiver`. Those of the zones follow from them. */
+export const archiverSubjects = (swarm: string, namespace: string) =>
+  [false, true].map((isSecond) => archiveSubject(swarm, namespace, "", isSecond));
+
 /** An export's Deployment and ConfigMap. */
 export const exporterName = (swarm: string, name: string) => `${swarm}-export-${name}`;
 /** On exporters' pods: the export's name. */

@@ -75,7 +75,7 @@ function gatewaysOf(swarm: string, { links, gateway }: ValidatorSwarmSpec) {
   ];
 }
 
-/** Builds the NetworkPolicy of a swarm's archivers, which admits gateways and exporters, and the operator to their status. */
+/** Builds the NetworkPolicy of a swarm's archivers, which admits gateways, exporters and each other, and the operator to their status. */
 export function archiverNetworkPolicy(
   swarm: StoredObject,
   spec: ValidatorSwarmSpec,
@@ -87,7 +87,7 @@ export function archiverNetworkPolicy(
     ? [
         {
           ports: [{ port: "rpc", protocol: "TCP" }],
-          from: [...gatewaysOf(name, spec), podsOf(swarmLabels(name, "exporter"))],
+          from: [...gatewaysOf(name, spec), podsOf(swarmLabels(name, "exporter")), podsOf(archivers)],
         },
         { ports: [{ port: "health", protocol: "TCP" }], from: [operatorIn(operatorNamespace)] },
       ]

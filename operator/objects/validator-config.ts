@@ -16,7 +16,7 @@ import { buildManifest } from "../kube/typed-manifest-builder.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { annotated, ownedMetadata } from "./metadata.ts";
 import { relativePath, tlsFilesOf, wrappingKeyFile } from "./mounts.ts";
-import { archiveSubject, configAnnotation, identityLabels, operatorSubject, regionAnnotation } from "./names.ts";
+import { archiverSubjects, configAnnotation, identityLabels, operatorSubject, regionAnnotation } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { remoteSeats, type SiteDirectory } from "./seat-endpoints.ts";
 import { clientSubjects } from "./validator-list.ts";
@@ -138,7 +138,7 @@ function rpcTls(swarm: string, namespace: string, spec: ValidatorSwarmSpec) {
     ca,
     operators: [operatorSubject],
     // Both are always listed, so that a second destination restarts no validator.
-    archivers: [false, true].map((isSecond) => archiveSubject(swarm, namespace, "", isSecond)),
+    archivers: archiverSubjects(swarm, namespace),
     ...clientSubjects(swarm, namespace, spec),
   };
 }

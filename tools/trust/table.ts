@@ -174,7 +174,7 @@ const validator: readonly OperationRow[] = [
     calls: ["GetBlockRange", "GetArchiveState"],
     does: "Reads whole blocks, without names.",
     may: [...readers, "archiver"],
-    atArchivers: readers,
+    atArchivers: [...readers, "archiver"],
   },
   {
     calls: ["GetLinks", "GetPacket"],
@@ -203,7 +203,7 @@ const validator: readonly OperationRow[] = [
     calls: ["GetDirectory", "GetSeal", "RefreshProof", "FindPending"],
     does: "Reads the directory and seals, renews a proof, and looks up an outcome by an id that only the parties know.",
     may: [...members, ...gatewayGroups],
-    atArchivers: [...readers, ...gatewayGroups, ...banks],
+    atArchivers: [...readers, "archiver", ...gatewayGroups, ...banks],
   },
   {
     calls: ["GetStatus", "WatchStatus", "GetIdentity", "GetChainReport", "RequestBlocks"],

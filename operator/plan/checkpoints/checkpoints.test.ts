@@ -219,6 +219,25 @@ test("while the store is down, failed checkpoints replace each other but never a
   expect(snapshot.checkpoints.length).toBeLessThanOrEqual(5);
 });
 
+describe("a restored chain", () => {
+  const restored = { ...base, isRestored: true, height: 16, policy: { ...policy, schedule: "0 0 1 1 *" } };
+  const created = (log: readonly string[]) => log.filter((each) => each.startsWith("create "));
+
+  test("gets one checkpoint as soon as it runs, whatever the schedule", () => {
+    for (const waiting of [{ height: 0 }, { held: "the swarm is paused" }, { policy: undefined }])
+      expect(planCheckpoints({ ...restored, ...waiting }, noon).actions).toEqual([]);
+    const { log, plan } = play(restored, [good]);
+    expect([created(log), plan.last?.verified]).toEqual([["create demo-20261123t115900z"], true]);
+  });
+
+  test("tries again after ten minutes if that one is given up", () => {
+    const failures = Array.from({ length: 5 }, () => ({ failure: { reason: "NoSource", message: "none" } }));
+    const { log, plan } = play(restored, [...failures, good], 80);
+    expect(created(log)).toEqual(["create demo-20261123t115900z", "create demo-20261123t121000z"]);
+    expect(plan.last?.verified).toBe(true);
+  });
+});
+
 describe("by the clock and by count", () => {
   test("a missed schedule makes one, for its last moment", () => {
     const start = { ...base, createdAt: noon - 60 * minute, policy: { ...policy, schedule: "*/10 * * * *" } };

@@ -46,6 +46,8 @@ const startTimeoutMs = 4_500_000;
 const timeoutMsOf = ({ started }: ObservedRun) => (started ? runTimeoutMs : startTimeoutMs);
 /** How often the chain's height is compared with `everyBlocks`, ms. */
 const heightPollMs = 5_000;
+/** Least time between two tries at a restored chain's first checkpoint, ms. */
+const firstAgainMs = 600_000;
 /** Maximum requeue delay. */
 const maxRequeueMs = 3_600_000;
 
@@ -176,8 +178,8 @@ function planNextRun(
 }
 
 /**
- * Creates the checkpoints that are due by schedule and by height. Each name derives from the moment or height, so that
- * a repeated plan creates nothing twice.
+ * Creates the checkpoints that are due by schedule, by height and after a restore. Each name derives from the moment or
+ * height, so that a repeated plan creates nothing twice.
  */
 function planDueCheckpoints(
   snapshot: CheckpointSnapshot,
@@ -208,7 +210,21 @@ function planDueCheckpoints(
   const latest = since + (policy.everyBlocks ?? Number.POSITIVE_INFINITY) * 1_000;
   if (latest <= now && actions.length === 0)
     add(nameAt(latest), `No checkpoint was made for ${policy.everyBlocks} seconds.`);
+  const first = firstDueAt(snapshot, checkpoints);
+  if (first !== undefined && first <= now && actions.length === 0)
+    add(nameAt(first), "The restored chain has no checkpoint, and cannot be restored again without one.");
   return actions;
+}
+
+/** Returns when a running, restored chain is to get its first checkpoint, ms; undefined if it needs none. */
+function firstDueAt(
+  { policy, isRestored, chainId, height, createdAt }: CheckpointSnapshot,
+  checkpoints: readonly ObservedCheckpoint[],
+): number | undefined {
+  if (!policy || !isRestored || chainId === "" || height === 0) return undefined;
+  if (checkpoints.some(({ deleting, status }) => !deleting && isTrue(status, "Complete"))) return undefined;
+  const tries = checkpoints.filter(({ scheduled, createdAt: at }) => scheduled && at >= createdAt);
+  return Math.max(createdAt, ...tries.map((each) => each.createdAt + firstAgainMs));
 }
 
 /** The newest moment of the schedule since the last scheduled checkpoint; earlier ones that were missed are skipped. */
@@ -325,6 +341,8 @@ function nextRequeueMs(
   if (policy?.everyBlocks !== undefined) waits.push(heightPollMs);
   const next = policy?.schedule === undefined ? undefined : parseCron(policy.schedule).nextRun(new Date(now));
   if (next) waits.push(next.getTime() - now);
+  const first = firstDueAt(snapshot, checkpoints);
+  if (first !== undefined && first > now) waits.push(first - now);
   if (policy) waits.push(policy.maxAge);
   if (snapshot.held !== "" && checkpoints.some((each) => commandFor(each))) waits.push(heightPollMs);
   if (waits.length === 0) return undefined;

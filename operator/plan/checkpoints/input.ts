@@ -65,6 +65,8 @@ export interface CheckpointSnapshot {
   readonly generation: number;
   /** Hexadecimal; "" before genesis. */
   readonly chainId: string;
+  /** Whether the chain began with a restore. */
+  readonly isRestored?: boolean;
   /** Newest proven height of the chain. */
   readonly height: number;
   /** Why no run may start now; "" when one may. */

@@ -111,6 +111,7 @@ async function moveAnchor(open: OpenAccess, anchor: TrustAnchor, options: Anchor
   if (found.kind === "failed") return found;
   const follow = options.sealed ? followSeals : followValidator;
   const answers = await Promise.all(found.validators.map((each) => follow(each, anchor, options)));
+  for (const each of found.validators) each[Symbol.dispose]();
   const reached = answers.flatMap((each, at) =>
     each.kind === "moved" ? [{ url: found.validators[at]!.url, trusted: each.trusted }] : [],
   );

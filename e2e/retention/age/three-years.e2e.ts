@@ -9,7 +9,7 @@ import type { Output } from "../../../cli/output/output.ts";
 import { showAnchor, updateAnchor } from "../../../cli/proofs/trust-anchor-commands.ts";
 import { saveCredentials } from "../../../devnet/sites/site.ts";
 import { deadlineKinds } from "../../../lib/service/deadlines.ts";
-import { sleepScaled } from "../../../lib/testing/cpu-speed-clock.ts";
+import { patientNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import { configMaps, validatorSwarms } from "../../../operator/kube/kinds.ts";
 import { tlsSubjectOf } from "../../../operator/objects/names.ts";
 import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
@@ -66,20 +66,23 @@ async function scrapeAlerts(): Promise<Firing[]> {
   return firingAlerts(directory, scrapes);
 }
 
-/** Waits until the chain and the operator have reached the day. */
-async function moveToDay(day: number): Promise<void> {
-  const { swarm } = await started();
+/** Pays until the operator has reached the day. It hears of new blocks only every 16 blocks, or after ten seconds. */
+async function liveOnDay(day: number): Promise<void> {
+  const { swarm, callAs } = await started();
   today = day;
   const time = start + day * dayMs;
   await moveClocksTo(time);
-  await eventually(async () => {
+  using anna = callAs("anna");
+  await eventually(async () => expect(Date.parse((await anna.get("/accounts")).time)).toBeGreaterThan(time));
+  const deadline = patientNow() + 60_000;
+  for (;;) {
     // Stands in for the periodic reconciles of the skipped days.
     await swarm.patch({ metadata: { annotations: { "bank.example/date": new Date().toISOString() } } });
-    await sleepScaled(250);
+    await pay();
     const anchor = JSON.parse(await swarm.objects.read(configMaps, "quickstart-anchor", "anchor.json"));
-    expect(Date.parse(anchor.time)).toBeGreaterThan(time - 60_000);
-    assert(isSteady(swarm.status()!), JSON.stringify(swarm.status()?.conditions));
-  });
+    if (Date.parse(anchor.time) > time - 60_000 && isSteady(swarm.status()!)) break;
+    assert(patientNow() < deadline, `day ${day}: ${anchor.time}, ${JSON.stringify(swarm.status()?.conditions)}`);
+  }
   passMinute();
   if (isAnchorScheduled) await moveAnchor();
 }
@@ -132,8 +135,7 @@ const firstDay = step("day 0: the euro gets T2's calendar, a payment settles, an
   const { swarm } = await started();
   await govern(swarm, (await swarm.cli("governance", "calendar", "EUR", "--days", "t2")).stdout);
   expect(await swarm.cli("proof", "anchor", "create", anchorFile)).toMatchObject({ code: 0 });
-  await moveToDay(0);
-  await pay();
+  await liveOnDay(0);
   await eventually(async () => {
     expect(swarm.pods("exporter")).toHaveLength(1);
     expect(await scrapeAlerts()).toEqual([]);
@@ -145,8 +147,7 @@ const years = [1, 2, 3].reduce(
     step(`year ${year}: a payment settles after every jump, and people act only on alerts`, async () => {
       await before();
       while (today < (year * lastDay) / 3) {
-        await moveToDay(today + stepDays);
-        await pay();
+        await liveOnDay(today + stepDays);
         await actOnAlerts();
       }
       return `day ${today}, ${paid} payments`;
@@ -174,13 +175,12 @@ scenario("a bank that ignores the warning is paged, and only then locked out", a
   const issued = today;
   const seen: string[][] = [];
   for (const day of [13, 26, 31]) {
-    await moveToDay(issued + day);
-    await pay();
+    await liveOnDay(issued + day);
     const alerts = await actOnAlerts("bank-system");
     seen.push(alerts.flatMap(({ alertname, kind }) => (kind === "bank-system" ? alertname : [])).sort());
   }
   expect(seen).toEqual([[], ["RenewalDue"], ["ExpiryImminent", "RenewalDue"]]);
-  await moveToDay(issued + 33);
+  await moveClocksTo(start + (issued + 33) * dayMs);
   using system = callAs("payments");
   expect(await system.post(paymentFile(stockholm, newYork).xml)).toMatchObject({ status: 401 });
 });

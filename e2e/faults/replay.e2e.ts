@@ -28,7 +28,7 @@ const specWith = (server: ObjectStoreServer) => ({
   gateway: { replicas: 0 },
   consensus: { checkpointInterval: 20 },
   objectStores: buckets.map((name) => ({ name, ...bucketOf(server, name) })),
-  checkpoints: { destination: { objectStore: "checkpoints" } },
+  checkpoints: { schedule: "0 0 1 1 *", destination: { objectStore: "checkpoints" } },
   archive: { destination: { pvc: null, objectStore: "archive" }, keyStore: "keys", intervalSeconds: null },
 });
 
@@ -64,6 +64,14 @@ async function loseSwarmUnderLoad(server: ObjectStoreServer) {
   return { checkpoint, s3: bucketOf(server, "checkpoints"), seeds, load, rejected, final, chainId };
 }
 
+/** Whoever names the checkpoint by mistake must not lose what the archive has. */
+async function attempt(run: (line: string) => Promise<string>): Promise<void> {
+  await run("swarm site found next.yaml --from checkpoint.json > short.json");
+  await run("swarm site sign-recovery short.json --sign signer.hex > short.recovery");
+  const joining = run("swarm site join quickstart short.json --recovery short.recovery --yes");
+  await expect(joining).rejects.toThrow("but the archive of quickstart leads to");
+}
+
 scenario(
   "after the loss of all volumes, all that was final a minute earlier is there, and resends pay once",
   async () => {
@@ -76,7 +84,7 @@ scenario(
     const { load, final, rejected, checkpoint } = backup;
     expect(final.height).toBeGreaterThan(checkpoint.height!);
 
-    const swarm = await restoreSwarm(specWith(server), backup, { prepare: storeCredentials(server) });
+    const swarm = await restoreSwarm(specWith(server), { ...backup, attempt }, { prepare: storeCredentials(server) });
     const { restored } = JSON.parse(readFileSync(swarm.view.layout.genesis, "utf8"));
     expect(restored).toMatchObject({ chainId: backup.chainId, corrections: [] });
     expect(restored.height).toBeGreaterThanOrEqual(final.height);

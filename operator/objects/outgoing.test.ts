@@ -44,6 +44,10 @@ function podsOf(edits: Edits) {
     { object: podObject({ swarm, spec, identity, revision: "", place }, platform) },
     ...gatewayObjects({ swarm, spec, validators: [], serving: { revision: "", spec }, green: undefined }, platform),
     ...archiverObjects({ swarm, spec, archive: spec.archive!, genesis: "", anchor: "", identities: [] }, platform),
+    ...runObjects(
+      { ...run, name: "replay", command: "replay", destination: checkpointDestination(spec) ?? {} },
+      platform,
+    ),
     ...runObjects({ ...run, command: "take", destination: checkpointDestination(spec) ?? {} }, platform),
   ].map(({ object }) => Object(object));
   return (name: string) => {
@@ -101,4 +105,18 @@ test("the objects that the setting needs are listed with their keys", () => {
     "ConfigMap bundle trust.pem",
     "Secret proxy username,password",
   ]);
+});
+
+test("a replay reads the archive as its archiver or with its Secret, and never gets the Secret of its keys", () => {
+  expect(podsOf(inBank)("replay").pod.serviceAccountName).toBe("main");
+  const stores = inBank["spec.objectStores"].map(({ roleArn: _, ...each }) => ({
+    ...each,
+    credentialsSecret: each.name,
+  }));
+  const pods = podsOf({ ...inBank, "spec.objectStores": stores });
+  const secretsOf = (name: string) =>
+    pods(name).pod.volumes.flatMap(({ secret }: { secret?: { secretName: string } }) => secret?.secretName ?? []);
+  expect(pods("replay").pod.serviceAccountName).toBe("backup");
+  expect(secretsOf("replay")).toEqual(["checkpoints", "archive"]);
+  expect(secretsOf("run")).not.toContain("archive");
 });

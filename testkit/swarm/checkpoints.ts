@@ -19,6 +19,8 @@ interface Backup {
   /** Absent: the restore goes on to the last block of the archive. Otherwise it ends at the checkpoint. */
   readonly settledHeight?: bigint;
   readonly corrections?: readonly object[];
+  /** Runs before the three commands, in the folder that has `next.yaml`, `checkpoint.json` and `signer.hex`. */
+  readonly attempt?: (run: (line: string) => Promise<string>) => Promise<void>;
 }
 
 const credentialsSecret = "store-keys";
@@ -71,6 +73,7 @@ export function restoreSwarm(
     save("checkpoint.json", checkpoint);
     save("since.yaml", corrections);
     save("signer.hex", manifest.spec.genesis.governance.keys ? governorSeed : seeds.get("")!);
+    await backup.attempt?.(run);
     const from = replays ? "" : ` --from checkpoint.json --settled-height ${settledHeight}`;
     await run(`swarm site found next.yaml${from} --corrections since.yaml > genesis.json`);
     await run("swarm site sign-recovery genesis.json --sign signer.hex > recovery.json");

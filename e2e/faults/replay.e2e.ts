@@ -51,7 +51,7 @@ async function loseSwarmUnderLoad(server: ObjectStoreServer) {
   const rejected = await settle(swarm, payments(2, { amount: 0 }));
   await govern(swarm, { kind: "rotate-institution", bic: stockholm, key: newKey, overlapSeconds: 0 });
   const { epoch } = await statusOf(swarm);
-  await swarm.patchSpec({ consensus: { checkpointInterval: 30 } });
+  await swarm.patchSpec({ consensus: { checkpointInterval: 1_000 } });
   await eventually(async () => expect((await statusOf(swarm)).epoch).toBeGreaterThan(epoch));
   const final = { messages: await paidMessages(swarm), height: Number((await statusOf(swarm)).settledHeight) };
   // The minute is what the scenario claims, so no event can stand for it.

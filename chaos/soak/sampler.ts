@@ -2,7 +2,8 @@
 import { readdirSync } from "node:fs";
 import { componentLabel } from "../../cli/cluster/pods.ts";
 import { metricLinesOf } from "../../cli/swarms/live-metrics.ts";
-import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import { numberAt, type StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
+import { mainContainerStatus } from "../../operator/objects/containers.ts";
 import { percentiles } from "../../testkit/statistics.ts";
 import { restartsOf } from "./faults/pod-faults.ts";
 import type { RunRecord, Sample } from "./record/run-record.ts";
@@ -19,6 +20,8 @@ const sources: Readonly<Record<string, Metric>> = {
 };
 /** How long after a fault a pod's process may end. It covers the longest fault. */
 const excuseMs = 5 * 60_000;
+/** With this exit code a validator asks to be started again, on a checkpoint of a later epoch that it has fetched. */
+const continuesFromCheckpoint = 7;
 
 export function createSampler(target: Target, record: RunRecord) {
   const excused = new Map<string, number>();
@@ -43,8 +46,13 @@ export function createSampler(target: Target, record: RunRecord) {
     const pods = target.pods();
     for (const pod of pods) {
       const { name, uid } = pod.metadata;
-      if (restartsOf(pod) > (restarts.get(uid) ?? Infinity) && !excused.has(name))
-        record.addFinding("crashes", `${name} has ended without a fault: see its log`);
+      const exitCode = numberAt(Object(mainContainerStatus(pod)).lastState?.terminated, "exitCode");
+      if (
+        restartsOf(pod) > (restarts.get(uid) ?? Infinity) &&
+        !excused.has(name) &&
+        exitCode !== continuesFromCheckpoint
+      )
+        record.addFinding("crashes", `${name} has ended without a fault, with the exit code ${exitCode}: see its log`);
     }
     restarts = new Map(pods.map((pod) => [pod.metadata.uid, restartsOf(pod)]));
     const height = target.view.state.divergedAt();

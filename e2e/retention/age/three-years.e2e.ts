@@ -10,7 +10,7 @@ import { showAnchor, updateAnchor } from "../../../cli/proofs/trust-anchor-comma
 import { saveCredentials } from "../../../devnet/sites/site.ts";
 import { deadlineKinds } from "../../../lib/service/deadlines.ts";
 import { patientNow } from "../../../lib/testing/cpu-speed-clock.ts";
-import { configMaps, validatorSwarms } from "../../../operator/kube/kinds.ts";
+import { configMaps } from "../../../operator/kube/kinds.ts";
 import { tlsSubjectOf } from "../../../operator/objects/names.ts";
 import { dayMs } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { paymentFile } from "../../../testkit/bank/payments.ts";
@@ -119,16 +119,13 @@ async function actOnAlerts(omitted?: Chore): Promise<Firing[]> {
     notices.set(kind, [...(notices.get(kind) ?? []), Math.round(daysLeft)]);
     await all[kind]!();
   }
-  if (due.some(({ kind }) => kind === "scheme-rules" || kind === "header-signer")) await awaitGateways();
-  return alerts;
-
-  async function awaitGateways(): Promise<void> {
-    await eventually(async () => {
-      const { metadata } = await swarm.objects.get(validatorSwarms, swarm.name);
-      const status = swarm.status()!;
-      assert(status.observedGeneration === metadata.generation && isSteady(status), "the gateways are being replaced");
-    });
+  // Gateways restart for these, some seconds after the spec has changed.
+  const isInSpec = ({ kind }: Firing) => kind === "scheme-rules" || kind === "header-signer";
+  if (due.some(isInSpec)) {
+    await eventually(async () => expect((await scrapeAlerts()).filter(isInSpec)).toEqual([]));
+    await swarm.waitForStatus("the new gateway is steady", isSteady);
   }
+  return alerts;
 }
 
 const firstDay = step("day 0: the euro gets T2's calendar, a payment settles, and no alert fires", async () => {

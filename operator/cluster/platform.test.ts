@@ -51,7 +51,7 @@ test("a validator accepts its configuration: TLS for callers, and peers dialled 
     operators: ["CN=validator-swarm-operator"],
     gateways: ["CN=quickstart-gateway,O=bank"],
     backups: ["CN=quickstart-checkpoint,O=bank"],
-    archivers: ["CN=quickstart-archive,O=bank"],
+    archivers: ["CN=quickstart-archive,O=bank", "CN=quickstart-archive-2,O=bank"],
     readers: ["CN=quickstart-export,O=bank", "CN=quickstart-reader,O=bank"],
     relayers: ["CN=quickstart-relayer,O=bank"],
     agents: ["CN=quickstart-agent,O=bank"],

@@ -138,7 +138,8 @@ export async function launchSwarm(
   options: SwarmOptions = {},
 ): Promise<Swarm> {
   const document = deriveManifest(manifest, spec);
-  addGovernorsProof(document.metadata.name, document.spec.genesis?.governance);
+  // A restored chain takes its governors from the checkpoint, and its manifest may have been applied already.
+  if (!document.spec.restoreFrom) addGovernorsProof(document.metadata.name, document.spec.genesis?.governance);
   for (const bank of document.spec.genesis?.institutions ?? []) {
     const people = options.people?.[bank.bic];
     if (people || (options.ownCertificates && !bank.access)) bank.access = accessFor(`CN=${bank.bic}`, people);

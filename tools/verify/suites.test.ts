@@ -24,9 +24,9 @@ test("the hosted workflow runs every suite", () => {
   expect(jobs.suite.strategy.matrix.suite).toEqual(Object.keys(suites));
 });
 
-test("each of the twelve scripts installs the packages first, so that it works in a bare clone", () => {
+test("each of the thirteen scripts installs the packages first, so that it works in a bare clone", () => {
   const scripts: Readonly<Record<string, string>> = packageJson.scripts;
   const names = Object.keys(scripts).filter((name) => !name.startsWith("pre"));
-  expect(names).toHaveLength(12);
+  expect(names).toHaveLength(13);
   expect(names.filter((name) => scripts[`pre${name}`] !== "node tools/install.js")).toEqual([]);
 });

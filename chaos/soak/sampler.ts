@@ -52,7 +52,7 @@ export function createSampler(target: Target, record: RunRecord) {
         !excused.has(name) &&
         exitCode !== continuesFromCheckpoint
       )
-        record.addFinding("crashes", `${name} has ended without a fault, with the exit code ${exitCode}: see its log`);
+        record.addFinding("crashes", `${name} has ended by itself, with the exit code ${exitCode}: see its log`);
     }
     restarts = new Map(pods.map((pod) => [pod.metadata.uid, restartsOf(pod)]));
     const height = target.view.state.divergedAt();

@@ -10,6 +10,7 @@ const report = (status: string, reason = "") =>
   `<FIToFIPmtStsRpt><OrgnlGrpInfAndSts><OrgnlMsgId>M</OrgnlMsgId></OrgnlGrpInfAndSts><TxInfAndSts><OrgnlTxId>T</OrgnlTxId><OrgnlUETR>${uetr}</OrgnlUETR><TxSts>${status}</TxSts><Cd>${reason}</Cd><FctvIntrBkSttlmDt><Dt>${day}</Dt></FctvIntrBkSttlmDt></TxInfAndSts></FIToFIPmtStsRpt>`;
 const booking = (side: string) =>
   `<Ntry><Amt>1.00</Amt><CdtDbtInd>${side}</CdtDbtInd><BookgDt><Dt>${day}</Dt></BookgDt><UETR>${uetr}</UETR></Ntry>`;
+const partialReturn = `<PmtRtr><TxInf><RtrId>R</RtrId><OrgnlUETR>${uetr}</OrgnlUETR><RtrdIntrBkSttlmAmt>0.30</RtrdIntrBkSttlmAmt><IntrBkSttlmDt>${day}</IntrBkSttlmDt><RtrRsnInf><Cd>AC04</Cd></RtrRsnInf></TxInf></PmtRtr>`;
 const pageOf = (kind: string, xml: string) => ({ entries: [{ kind, xml } as FeedEntry], next: "7" });
 
 /** A has paid B one euro. */
@@ -47,6 +48,21 @@ test.each<[string, (books: Books) => void, RegExp]>([
     "a rejection of what was paid",
     (books) => books.answered("A", order, report("RJCT", "AM04")),
     /as rejected, and was paid/,
+  ],
+  [
+    "a second delivery of a partial return",
+    (books) => {
+      for (const _ of [1, 2]) books.bookFeed("A", "feed", pageOf("pacs.004", partialReturn));
+    },
+    /the return R was delivered 2 times/,
+  ],
+  [
+    "a credit without a debit",
+    (books) => {
+      books.bookFeed("C", "feed", pageOf("pacs.008", order));
+      books.bookNotification("C", "", booking("CRDT"), "1");
+    },
+    /credits exceed debits by 100 cents/,
   ],
   ["a statement that lacks an entry", (books) => books.bookStatement("A", "", day, ""), /0 cents in camt.053/],
 ])("%s is found", (_, happen, expected) => {

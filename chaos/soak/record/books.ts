@@ -24,6 +24,7 @@ export class Books {
       create table if not exists unanswered (bic, id, primary key (bic, id));
       create table if not exists cursors (bic, name, cursor, primary key (bic, name));
       create table if not exists entries (source, bic, account, date, cents, identity);
+      create table if not exists returns (id);
       create table if not exists days (date primary key);
       create table if not exists payments (uetr primary key, settled, rejected, netting, delivered) without rowid`);
   }
@@ -65,6 +66,8 @@ export class Books {
       this.#add("own", bic, this.of(bic).entries(page.entries), name, page.next);
       for (const { kind, xml } of page.entries) {
         if (kind === "pacs.008" || kind === "pacs.009") for (const uetr of uetrsIn(xml)) this.#note(uetr, "delivered");
+        for (const one of kind === "pacs.004" ? elementsIn(xml, "TxInf") : [])
+          this.#database.run("insert into returns values (?)", textIn(one, "RtrId") ?? null);
         if (!xml.includes("<OrgnlGrpInfAndSts>")) continue;
         this.#noteReport(this.#text(bic, "sent", textIn(xml, "OrgnlMsgId") ?? "") ?? "", xml);
       }
@@ -121,6 +124,12 @@ export class Books {
       `select format('%s: more has come back than %s paid', bic, substr(identity, 1, 36)) as line from entries
        where source = 'own' and identity not like '%/%' group by bic, account, substr(identity, 1, 36)
        having total(cents) * total(cents) filter (where length(identity) = 36) < 0`,
+      // Two copies of a partial return may add up to no more than the payment.
+      `select format('the return %s was delivered %d times', id, count(*)) as line from returns
+       where id is not null group by id having count(*) > 1`,
+      // A creditor's books and statements would agree on a delivery that has the wrong amount.
+      `select format('%s: credits exceed debits by %d cents', identity, total(cents)) as line from entries
+       where source = 'own' group by identity having total(cents) != 0`,
     ]);
   }
 

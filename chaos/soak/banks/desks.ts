@@ -47,7 +47,9 @@ export function deskStories({ target, books, today, count, hasScreening }: DeskO
     if (document) books.of(bic).sending(document);
     const outcome = await eventually(async () => {
       const result = await perform(deskOf(who), whole, { isResend: false, timeoutMs: 10_000 });
-      if (result.state === "unknown") throw new Error(`${kind} of ${who} has no outcome: ${result.text}`);
+      // A gateway whose validator is cut off may not have seen the original yet, and its 404 is no verdict.
+      const isOpen = result.state === "unknown" || result.text.includes("gives no verdict");
+      if (isOpen) throw new Error(`${kind} of ${who} has no outcome: ${result.text}`);
       return result;
     }, 120_000);
     if (document) books.answered(bic, document);

@@ -58,6 +58,9 @@ async function awaitStatus(scene: Scene, what: string, fits: (status: ValidatorS
 const isReconciled = (status: ValidatorSwarmStatus) =>
   isSteady(status) && !status.disruptionLock && findCondition(status, "Reconciling")?.reason === "Reconciled";
 
+/** True once every seat is back from a release that the spec still asks for. */
+const isRejected = (status: ValidatorSwarmStatus) => Boolean(status.rollout?.rejected);
+
 async function command({ target }: Scene, line: string): Promise<void> {
   const { code, stdout, stderr } = await target.cli(...line.split(" "));
   if (code !== 0) throw new Error(`swarm ${line}: ${stdout}${stderr}`);
@@ -68,17 +71,12 @@ export async function settle(scene: Scene): Promise<void> {
   for (const [bic, { seed }] of Object.entries(scene.record.get("rotations") ?? {}))
     if (seed) await completeRotation(scene, bic, seed, true);
   await patchSpec(scene, { ...size, rollout: rolloutSpec });
-  const { rollout } = await awaitStatus(
-    scene,
-    "no rollout is under way",
-    (status) => !status.rollout || isIdle(status),
-  );
-  if (rollout?.rejected) await patchSpec(scene, { image: scene.record.get("formerImage") ?? null });
-  await awaitStatus(
-    scene,
-    "the swarm is reconciled",
-    (status) => isReconciled(status) && scene.target.view.seats.length === size.replicas,
-  );
+  const isAtRest = (status: ValidatorSwarmStatus) =>
+    (!status.rollout || isIdle(status)) && isReconciled(status) && scene.target.view.seats.length === size.replicas;
+  const what = "the swarm is reconciled";
+  if (!isRejected(await awaitStatus(scene, what, (status) => isAtRest(status) || isRejected(status)))) return;
+  await patchSpec(scene, { image: scene.record.get("formerImage") ?? null });
+  await awaitStatus(scene, what, isAtRest);
 }
 
 /** Resolves with the image once every seat has it. Faults may make the operator reject a good release. */
@@ -88,22 +86,11 @@ async function rollOut(scene: Scene, strategy: "BlueGreen" | "Rolling"): Promise
   const image = record.get("releases")!.images.find((each) => each !== former) ?? null;
   record.set("formerImage", former);
   await patchSpec(scene, { image, rollout: { strategy, rollbackWindowSeconds: 3_600 } });
-  const hasBegun = (status: ValidatorSwarmStatus) => !inStage("Idle")(status);
-  const first = await awaitStatus(
-    scene,
-    "the rollout begins",
-    (status) => hasBegun(status) || Boolean(status.rollout?.rejected),
-  );
-  if (!hasBegun(first)) {
-    await command(scene, `rollout retry ${target.swarm}`);
-    await awaitStatus(scene, "the rollout begins again", hasBegun);
-  }
-  const { rollout } = await awaitStatus(
-    scene,
-    "the rollout ends",
-    (status) => inStage("Promoted")(status) || !hasBegun(status),
-  );
-  if (rollout?.rejected) throw new Error(`the operator has gone back: ${rollout.message}`);
+  // A blue-green rollout is also idle while it waits to begin, and before the operator tries it again.
+  const isDone = inStage(strategy === "BlueGreen" ? "Promoted" : "Idle");
+  if (strategy === "Rolling") await awaitStatus(scene, "the rollout begins", (status) => !isDone(status));
+  const status = await awaitStatus(scene, "the rollout ends", (now) => isDone(now) || isRejected(now));
+  if (isRejected(status)) throw new Error(`the operator has gone back: ${status.rollout?.message}`);
   return image?.slice(0, 40) ?? "the operator's image";
 }
 
@@ -148,6 +135,8 @@ async function completeRotation(
       "-f",
       changeFile,
     );
+    // The next attempt would take another refusal for a grant, and give gateways a key that the chain does not know.
+    if (code === exitCodes.refused && !mayBeGranted) note({ time: 0 });
     if (!stdout.includes("granted") && !(mayBeGranted && code === exitCodes.refused)) throw new Error(stdout + stderr);
     const stringData = { [`${bic}.hex`]: seed, [`${bic}.hex.previous`]: previous };
     await target.objects.patch(secrets, secret, { stringData });
@@ -161,11 +150,7 @@ export const changes = {
     async run(scene) {
       const image = await rollOut(scene, "BlueGreen");
       await command(scene, `rollout rollback ${scene.target.swarm}`);
-      await awaitStatus(
-        scene,
-        "the former release is back",
-        (status) => inStage("Idle")(status) && Boolean(status.rollout?.rejected),
-      );
+      await awaitStatus(scene, "the former release is back", (status) => inStage("Idle")(status) && isRejected(status));
       return `blue-green to ${image}, and back`;
     },
   },

@@ -18,6 +18,7 @@ import { assertAccessible, openBrowser, openPage } from "../../testkit/browser.t
 import { scenario, step, useLogDirectory } from "../../testkit/scenario.ts";
 import { stockholm } from "../../testkit/swarm/manifests.ts";
 import { newTransfer, writeTransfers } from "../../testkit/swarm/operations.ts";
+import { eventually } from "../../testkit/wait.ts";
 
 const directory = useLogDirectory("soak-");
 const program = join(import.meta.dirname, "../../chaos/soak/main.ts");
@@ -98,12 +99,15 @@ scenario("its page draws five plots, and loads nothing", async () => {
 });
 
 /** Pays one of Stockholm's payments again under new ids, as a faulty gateway could. Returns the copy's UETR. */
-async function payAgain(): Promise<string> {
+async function payAgain(port: number): Promise<string> {
   const file = (name: string) => readFileSync(join(directory, "devnet/tls", stockholm, name));
   const tls = { ca: file("ca.crt"), cert: file("tls.crt"), key: file("tls.key") };
-  using bank = openBank({ bic: stockholm, tls, gateways: () => [`https://localhost:${readRun().portBase}`] });
-  const { payments } = await bank.get("/payments?direction=sent");
-  const paid = payments.find(({ type, status }: Record<string, string>) => type === "pacs.008" && status === "ACSC");
+  using bank = openBank({ bic: stockholm, tls, gateways: () => [`https://localhost:${port}`] });
+  const paid = await eventually(async () => {
+    const [newest] = (await bank.get("/payments?direction=sent&type=pacs.008&status=ACSC")).payments;
+    expect(newest).toBeDefined();
+    return newest;
+  });
   const copy = { ...newTransfer(stockholm, centsOf(paid.amount)), to: paid.to };
   const [{ businessDate }] = await bank.accounts();
   expect((await bank.post(writeTransfers([copy], Date.now(), businessDate))).body).toContain("ACSC");
@@ -112,18 +116,18 @@ async function payAgain(): Promise<string> {
 
 function leak(): void {
   const kept: unknown[] = [];
-  setInterval(
-    () => kept.push(Buffer.alloc(2 ** 20, 1), process.getBuiltinModule("node:fs").openSync("/dev/null", "r")),
-    500,
-  );
+  const open = () => process.getBuiltinModule("node:fs").openSync("/dev/null", "r");
+  // It must outpace the memory and the connections that a gateway gives back when the banks stop for the audit.
+  setInterval(() => kept.push(Buffer.alloc(2 ** 20, 1), open(), open()), 200);
 }
 
 scenario("a double payment fails the books, and a leak fails memory and open files", async () => {
   await resumed();
-  const soak = startSoak(`${longerBy(20)} --faults partition --pause 1h --growth-window 30s --max-stall 40s`);
+  const port = readRun().portBase!;
+  const soak = startSoak(`${longerBy(30)} --faults partition --pause 1h --growth-window 30s --max-stall 40s`);
   await soak.printed(/session 4 has begun/);
+  const uetr = await payAgain(port);
   await runInProcess(readLivePid(pidFilePath(join(directory, "devnet/run"), "default.soak-gateway-1"))!, leak);
-  const uetr = await payAgain();
   const { code, output } = await soak.ended;
   expect(code).toBe(exitCodes.failed);
   expect(output).toMatch(new RegExp(`^failed +books .*${stockholm} ${uetr}: 0 cents in its own books`, "m"));

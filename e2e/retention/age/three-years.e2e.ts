@@ -66,14 +66,21 @@ async function scrapeAlerts(): Promise<Firing[]> {
   return firingAlerts(directory, scrapes);
 }
 
-/** Pays until the operator has reached the day. It hears of new blocks only every 16 blocks, or after ten seconds. */
-async function liveOnDay(day: number): Promise<void> {
-  const { swarm, callAs } = await started();
+/** Resolves with the day's time, ms since the Unix epoch, once the gateway has a block of it. */
+async function jumpTo(day: number): Promise<number> {
+  const { callAs } = await started();
   today = day;
   const time = start + day * dayMs;
   await moveClocksTo(time);
   using anna = callAs("anna");
   await eventually(async () => expect(Date.parse((await anna.get("/accounts")).time)).toBeGreaterThan(time));
+  return time;
+}
+
+/** Pays until the operator has reached the day. It hears of new blocks only every 16 blocks, or after ten seconds. */
+async function liveOnDay(day: number): Promise<void> {
+  const { swarm } = await started();
+  const time = await jumpTo(day);
   const deadline = patientNow() + 60_000;
   for (;;) {
     // Stands in for the periodic reconciles of the skipped days.
@@ -177,7 +184,7 @@ scenario("a bank that ignores the warning is paged, and only then locked out", a
     seen.push(alerts.flatMap(({ alertname, kind }) => (kind === "bank-system" ? alertname : [])).sort());
   }
   expect(seen).toEqual([[], ["RenewalDue"], ["ExpiryImminent", "RenewalDue"]]);
-  await moveClocksTo(start + (issued + 33) * dayMs);
+  await jumpTo(issued + 33);
   using system = callAs("payments");
   expect(await system.post(paymentFile(stockholm, newYork).xml)).toMatchObject({ status: 401 });
 });

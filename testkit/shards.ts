@@ -7,7 +7,8 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { trustAnchorFile } from "../client/trusted-chain.ts";
 import { saveCredentials } from "../devnet/sites/site.ts";
-import { configMaps, secrets, validatorSwarms } from "../operator/kube/kinds.ts";
+import { readCheckpointStatus } from "../operator/api/swarm-checkpoint.ts";
+import { configMaps, secrets, swarmCheckpoints, validatorSwarms } from "../operator/kube/kinds.ts";
 import { anchorName, institutionKeys, relayerName, tlsSubjectOf } from "../operator/objects/names.ts";
 import { hubName, type Peer, peerOf } from "../protocol/ledger/state/links/peer.ts";
 import { commandLine } from "./swarm/command-line.ts";
@@ -105,9 +106,11 @@ function shardsOf(hub: Swarm, shared: object): Shards {
   };
 }
 
+/** Restores to the checkpoint's own height, so that the archive's later blocks are undone on purpose. */
 async function restoreBeside(former: Swarm, checkpoint: string, name: string): Promise<Swarm> {
   const { apiVersion, kind, spec } = former.view.swarm;
-  const manifest = { apiVersion, kind, metadata: { name }, spec: { ...spec, restoreFrom: { checkpoint } } };
+  const { height } = readCheckpointStatus((await former.objects.get(swarmCheckpoints, checkpoint))["status"])!;
+  const manifest = { apiVersion, kind, metadata: { name }, spec: { ...spec, restoreFrom: { checkpoint, height } } };
   if (!spec.links) {
     const { data } = await former.objects.get(secrets, institutionKeys(former.name));
     await former.objects.create(secrets, institutionKeys(name), { data });

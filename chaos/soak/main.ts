@@ -16,13 +16,13 @@ import { faultKinds, rolloutKinds } from "./faults/disturb.ts";
 import { writePage } from "./page/page.ts";
 import { openDatabase } from "./record/database.ts";
 import { RunRecord } from "./record/run-record.ts";
-import { runSession } from "./session.ts";
+import { runStretch } from "./stretch.ts";
 import { soakManifest } from "./target/manifest.ts";
 import type { Access } from "./target/target.ts";
 import { formatSpan, type Plan } from "./verdict/summary.ts";
 import { judge } from "./verdict/verdict.ts";
 
-/** Durations in ms. What belongs to the plan and is absent stays as it was in the last session. */
+/** Durations in ms. What belongs to the plan and is absent stays as it was in the last stretch. */
 interface Options extends Access {
   readonly for?: number;
   readonly directory: string;
@@ -60,7 +60,7 @@ const command = new Command("npm run soak --")
   .description(
     "Runs banks and random, overlapping faults against real processes for a given time, and gives a verdict.",
   )
-  .option("--for <time>", "length of the run, all its sessions together, such as 6h (default: 1h)", duration)
+  .option("--for <time>", "length of the run, all its stretches together, such as 6h (default: 1h)", duration)
   .option("--directory <folder>", "holds the chain, the books and the page; a run that is there goes on", ".soak")
   .option("--seed <number>", "selects the faults and operations (default: a random one)", integerUpTo(2 ** 31))
   .option("--faults <kinds>", `some of ${faultKinds.join(", ")}, with commas (default: all)`, kinds)
@@ -151,10 +151,10 @@ async function run(options: Options): Promise<ExitCode> {
     // The banks' patience is scaled by it, so it is measured before a swarm starts.
     hostSpeed();
     const signal = stopSignal();
-    const session = { directory, database, record, access, image, rate, pauseMs: options.pause ?? 45_000 };
-    await runSession({ ...session, onProgress, onReport: report, signal }).catch((error) => {
+    const stretch = { directory, database, record, access, image, rate, pauseMs: options.pause ?? 45_000 };
+    await runStretch({ ...stretch, onProgress, onReport: report, signal }).catch((error) => {
       isBroken = !signal.aborted;
-      if (isBroken) console.error(`The session cannot go on: ${messageOf(error)}`);
+      if (isBroken) console.error(`The soak cannot go on: ${messageOf(error)}`);
     });
   }
   const { state, checks } = report();

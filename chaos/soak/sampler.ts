@@ -69,7 +69,7 @@ export function createSampler(target: Target, record: RunRecord) {
         metric,
         program,
         name: program,
-        life: String(record.sessions().length),
+        life: String(record.stretches().length),
         value,
       });
       const { p50, max } = percentiles(latencies);

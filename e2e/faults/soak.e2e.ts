@@ -1,4 +1,4 @@
-/** A short soak in four sessions: killed, interrupted, completed, and with a double payment and a leak planted from outside. */
+/** A short soak in four stretches: killed, interrupted, completed, and with a double payment and a leak planted from outside. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -68,7 +68,7 @@ const resumed = step("a soak goes on after kill -9 and Ctrl-C, and is too short 
   const first = readRun();
 
   const interrupted = startSoak("--for 1h");
-  await interrupted.printed(/session 2 has begun/);
+  await interrupted.printed(/stretch 2 has begun/);
   interrupted.child.kill("SIGINT");
   const halfway = await interrupted.ended;
   expect([halfway.code, checksThat("unknown", halfway.output)]).toEqual([
@@ -83,7 +83,7 @@ const resumed = step("a soak goes on after kill -9 and Ctrl-C, and is too short 
     ["memory", "open"],
   ]);
   const last = readRun();
-  expect([last.chainId, last.sessions.length, last.sessions[0]]).toEqual([first.chainId, 3, first.sessions[0]]);
+  expect([last.chainId, last.stretches.length, last.stretches[0]]).toEqual([first.chainId, 3, first.stretches[0]]);
   expect(new Set(last.series.files.map(({ program }) => program))).toEqual(new Set(last.plan.programs));
   return `${last.audit?.entries} entries`;
 });
@@ -125,7 +125,7 @@ scenario("a double payment fails the books, and a leak fails memory and open fil
   await resumed();
   const port = readRun().portBase!;
   const soak = startSoak(`${longerBy(30)} --faults partition --pause 1h --growth-window 30s --max-stall 40s`);
-  await soak.printed(/session 4 has begun/);
+  await soak.printed(/stretch 4 has begun/);
   const uetr = await payAgain(port);
   await runInProcess(readLivePid(pidFilePath(join(directory, "devnet/run"), "default.soak-gateway-1"))!, leak);
   const { code, output } = await soak.ended;

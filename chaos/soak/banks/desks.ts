@@ -113,7 +113,7 @@ export function deskStories({ target, books, today, count, hasScreening }: DeskO
     const payment = await payBank(newYork, frankfurt, uncovered);
     if (payment?.pendingId) await order(newYork, "move", { payment, place: "end" });
     if (payment) await order(newYork, "recall", { payment, reason: "DUPL" });
-    // One that an interrupted session has left would block the queue. A gateway may still list the one just cancelled.
+    // One that an interrupted stretch has left would block the queue. A gateway may still list the one just cancelled.
     const { payments } = await target.bank(newYork).get("/pending?queue=EUR");
     for (const { amount, uetr, messageId } of payments) {
       const blocking = { type: "pacs.009", from: newYork, to: frankfurt, amount, currency: "EUR", uetr, messageId };

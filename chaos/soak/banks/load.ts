@@ -65,7 +65,7 @@ export class Load {
     this.#stories = deskStories({ target, books, today, count, hasScreening: options.isOwnDevnet });
   }
 
-  /** Sends again what an earlier session has left without an answer, as a bank must, and begins to decide instant payments. */
+  /** Sends again what an earlier stretch has left without an answer, as a bank must, and begins to decide instant payments. */
   async resume(): Promise<void> {
     await this.readDays();
     void this.#guard(() => this.#operations.decide());

@@ -66,7 +66,7 @@ async function command({ target }: Scene, line: string): Promise<void> {
   if (code !== 0) throw new Error(`swarm ${line}: ${stdout}${stderr}`);
 }
 
-/** Completes whatever a change has left, also in an earlier session, and waits until the operator has nothing to do. */
+/** Completes whatever a change has left, also in an earlier stretch, and waits until the operator has nothing to do. */
 export async function settle(scene: Scene): Promise<void> {
   for (const [bic, { seed }] of Object.entries(scene.record.get("rotations") ?? {}))
     if (seed) await completeRotation(scene, bic, seed, true);

@@ -118,7 +118,7 @@ export async function disturb(
     if (!signal.aborted) record.addFinding("stalls", messageOf(error));
   }
 
-  // An earlier session may have left a rolling upgrade or a repair under way.
+  // An earlier stretch may have left a rolling upgrade or a repair under way.
   await settle(scene).catch(fail);
   await Promise.all([lane(() => withValidators(hitValidator)), lane(killOther), lane(change)]);
 }

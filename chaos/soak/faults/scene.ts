@@ -10,7 +10,7 @@ export interface Scene {
   readonly record: RunRecord;
   /** Uniform in [0, 1). */
   readonly random: () => number;
-  /** Aborts when the session is interrupted. */
+  /** Aborts when the stretch is interrupted. */
   readonly signal: AbortSignal;
   /** True while only the first seat and one gateway may lose their processes. */
   readonly isCalm: () => boolean;
@@ -30,7 +30,7 @@ const pollMs = 250;
 export const choose = <Item>({ random }: Scene, items: readonly Item[]): Item =>
   items[Math.floor(random() * items.length)]!;
 
-/** Returns whether the condition has held within `ms`. Rejects if the session is interrupted. */
+/** Returns whether the condition has held within `ms`. Rejects if the stretch is interrupted. */
 export async function holdsWithin({ signal }: Scene, ms: number, holds: () => unknown): Promise<boolean> {
   for (const deadline = performance.now() + ms; performance.now() < deadline; await sleep(pollMs, signal)) {
     signal.throwIfAborted();

@@ -8,7 +8,7 @@ test.each([
   [360, [0, 47, 48, 119, 120, 168, 361], [false, false, true, true, false, true, true]],
   [60, [23, 24], [false, true]],
   [40, [0, 39], [false, false]],
-])("a session of %d minutes is calm for long enough to judge growth, or never", (minutes, times, expected) => {
+])("a stretch of %d minutes is calm for long enough to judge growth, or never", (minutes, times, expected) => {
   expect(times.map((at) => isCalm(at * minute, minutes * minute, 30 * minute))).toEqual(expected);
 });
 

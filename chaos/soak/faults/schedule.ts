@@ -6,13 +6,13 @@ const longestCycleMs = 2 * 3_600_000;
 const stormShare = 0.4;
 
 /**
- * Returns whether it is calm at `sinceMs` into a session of `sessionMs`. Faults go on in a calm, but spare most
- * processes, because only one that lives long can show a leak. A session that is too short to show one has no calm.
+ * Returns whether it is calm at `sinceMs` into a stretch of `stretchMs`. Faults go on in a calm, but spare most
+ * processes, because only one that lives long can show a leak. A stretch that is too short to show one has no calm.
  */
-export function isCalm(sinceMs: number, sessionMs: number, growthWindowMs: number): boolean {
-  const cycleMs = sessionMs / Math.ceil(sessionMs / Math.max(longestCycleMs, 4 * growthWindowMs));
+export function isCalm(sinceMs: number, stretchMs: number, growthWindowMs: number): boolean {
+  const cycleMs = stretchMs / Math.ceil(stretchMs / Math.max(longestCycleMs, 4 * growthWindowMs));
   const calmMs = (1 - stormShare) * cycleMs;
-  return calmMs >= growthWindowMs && (sinceMs >= sessionMs || sinceMs % cycleMs >= cycleMs - calmMs);
+  return calmMs >= growthWindowMs && (sinceMs >= stretchMs || sinceMs % cycleMs >= cycleMs - calmMs);
 }
 
 /** Returns the kinds in random order, but those first that have never happened. `random`: uniform in [0, 1). */

@@ -47,13 +47,13 @@ function linesOf(series: readonly Series[], totalMs: number, unit: number) {
 }
 
 export function writePage(summary: Summary, { state, checks }: Verdict): string {
-  const { plan, sessions, faults, operations } = summary;
-  const totalMs = totalOf(sessions);
+  const { plan, stretches, faults, operations } = summary;
+  const totalMs = totalOf(stretches);
   const data = {
     plots: plots.map(({ id, unit }) => ({ id, ...linesOf(summary.series[id], totalMs, unit) })),
     faults: faults.map(({ detail: _, ...fault }) => fault),
     kinds: [...new Set([...plan.faults, ...faults.map(({ kind }) => kind)])],
-    breaks: sessions.slice(1).map((_, at) => totalOf(sessions.slice(0, at + 1)) / 1_000),
+    breaks: stretches.slice(1).map((_, at) => totalOf(stretches.slice(0, at + 1)) / 1_000),
     end: totalMs / 1_000,
   };
   const [latency, ...others] = plots.map(({ id, title }) => `<h2>${title}</h2><div id="${id}"></div>`);

@@ -25,7 +25,7 @@ function paid() {
   return { database, books };
 }
 
-test("a later session finds the books, their cursors, and what has no answer yet", () => {
+test("a later stretch finds the books, their cursors, and what has no answer yet", () => {
   const books = new Books(paid().database);
   expect([books.change("A", ""), books.change("B", ""), books.cursor("B", "feed")]).toEqual([-100, 100, "7"]);
   expect(books.unanswered()).toEqual([{ bic: "A", document: order }]);

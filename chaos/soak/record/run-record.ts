@@ -1,8 +1,8 @@
-/** What a run has done and seen, over all its sessions. A session lasts from a start of the runner to its end. */
+/** What a run has done and seen, over all its stretches. A stretch lasts from a start of the runner to its end. */
 import { type FaultRecord, type Finding, type Metric, type Plan, type Summary, totalOf } from "../verdict/summary.ts";
 import type { Database } from "./database.ts";
 
-/** What a later session needs to know. */
+/** What a later stretch needs to know. */
 interface Notes {
   plan: Plan;
   /** Whether it runs on this machine or in a cluster, in words. */
@@ -36,7 +36,7 @@ const maxFindingLength = 3_000;
 export class RunRecord {
   readonly #database: Database;
   readonly #onEvent: (line: string) => void;
-  #session: { readonly id: number; readonly beforeMs: number; readonly began: number } | undefined;
+  #stretch: { readonly id: number; readonly beforeMs: number; readonly began: number } | undefined;
 
   /** `onEvent` gets a line for each fault and finding. */
   constructor(database: Database, onEvent: (line: string) => void) {
@@ -44,7 +44,7 @@ export class RunRecord {
     this.#onEvent = onEvent;
     database.define(`
       create table if not exists notes (key primary key, json);
-      create table if not exists sessions (ms);
+      create table if not exists stretches (ms);
       create table if not exists samples (metric, program, name, life, at, value);
       create table if not exists faults (kind, began, ended, outcome, detail);
       create table if not exists operations (kind primary key, count);
@@ -60,28 +60,28 @@ export class RunRecord {
     this.#database.durably(() => this.#database.run("replace into notes values (?, ?)", key, JSON.stringify(value)));
   }
 
-  sessions(): number[] {
-    return this.#database.all<{ ms: number }>("select ms from sessions order by rowid").map(({ ms }) => ms);
+  stretches(): number[] {
+    return this.#database.all<{ ms: number }>("select ms from stretches order by rowid").map(({ ms }) => ms);
   }
 
-  /** Starts the run's clock. A session counts up to its last `addSamples`. */
-  beginSession(): void {
-    const beforeMs = totalOf(this.sessions());
-    this.#session = { id: this.#database.run("insert into sessions values (0)"), beforeMs, began: performance.now() };
+  /** Starts the run's clock. A stretch counts up to its last `addSamples`. */
+  beginStretch(): void {
+    const beforeMs = totalOf(this.stretches());
+    this.#stretch = { id: this.#database.run("insert into stretches values (0)"), beforeMs, began: performance.now() };
   }
 
-  /** Milliseconds of all sessions. */
+  /** Milliseconds of all stretches. */
   now(): number {
-    const session = this.#session;
-    return session ? session.beforeMs + Math.round(performance.now() - session.began) : totalOf(this.sessions());
+    const stretch = this.#stretch;
+    return stretch ? stretch.beforeMs + Math.round(performance.now() - stretch.began) : totalOf(this.stretches());
   }
 
   addSamples(samples: readonly Sample[]): void {
-    const [at, { id, beforeMs }] = [this.now(), this.#session!];
+    const [at, { id, beforeMs }] = [this.now(), this.#stretch!];
     this.#database.atomically(() => {
       for (const { metric, program, name, life, value } of samples)
         this.#database.run("insert into samples values (?, ?, ?, ?, ?, ?)", metric, program, name, life, at, value);
-      this.#database.run("update sessions set ms = ? where rowid = ?", at - beforeMs, id);
+      this.#database.run("update stretches set ms = ? where rowid = ?", at - beforeMs, id);
     });
   }
 
@@ -131,7 +131,7 @@ export class RunRecord {
         .map((row) => ({ ...row, points: JSON.parse(row.points) }));
     return {
       plan: this.get("plan")!,
-      sessions: this.sessions(),
+      stretches: this.stretches(),
       series: {
         memory: seriesOf("memory"),
         files: seriesOf("files"),

@@ -1,4 +1,4 @@
-/** Runs the soak's swarm on this machine: a new one, or that of an earlier session. */
+/** Runs the soak's swarm on this machine: a new one, or that of an earlier stretch. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { bundledPrograms } from "../../../devnet/bundled-programs.ts";
@@ -44,7 +44,7 @@ export async function startDevnet(
   const swarm = resources.use(await startSwarm(manifest, {}, { directory, portBase, linked: true, prepare, signal }));
   if (known !== undefined) return swarm;
 
-  // Loading this module reserves the agent's port, which a later session has in its NettingAgent.
+  // Loading this module reserves the agent's port, which a later stretch has in its NettingAgent.
   await (await import("../../../testkit/swarm/netting-group.ts")).startNetting(swarm);
   const closes = new Date(Date.now() + 60_000 + Math.min(firstCloseMs, record.get("plan")!.wantedMs / 2));
   const calendar = `governance calendar EUR --days daily --closes ${closes.toISOString().slice(11, 16)}`;
@@ -54,7 +54,7 @@ export async function startDevnet(
   return swarm;
 }
 
-/** Builds two releases of the present sources for rollouts, unless an earlier session has. */
+/** Builds two releases of the present sources for rollouts, unless an earlier stretch has. */
 export async function buildReleases(directory: string, record: RunRecord): Promise<void> {
   const builtFrom = join((await bundledPrograms()).validator, "..");
   if (record.get("releases")?.builtFrom === builtFrom) return;

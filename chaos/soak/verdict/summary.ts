@@ -1,4 +1,4 @@
-/** What a soak has observed, in all its sessions. Every time is in milliseconds of the run: pauses do not count. */
+/** What a soak has observed, in all its stretches. Every time is in milliseconds of the run: pauses do not count. */
 
 export interface Plan {
   readonly seed: number;
@@ -30,7 +30,7 @@ export interface FaultRecord {
   readonly kind: string;
   readonly began: number;
   readonly ended: number;
-  /** `missed`: it could not be injected, or had no symptom. `open`: the session ended first. */
+  /** `missed`: it could not be injected, or had no symptom. `open`: the stretch ended first. */
   readonly outcome: "happened" | "missed" | "open";
   readonly detail: string;
 }
@@ -43,8 +43,8 @@ export interface Finding {
 
 export interface Summary {
   readonly plan: Plan;
-  /** The length of each session. */
-  readonly sessions: readonly number[];
+  /** The length of each stretch. */
+  readonly stretches: readonly number[];
   readonly series: Readonly<Record<Metric, readonly Series[]>>;
   readonly faults: readonly FaultRecord[];
   /** How often each kind was carried out. */
@@ -55,7 +55,7 @@ export interface Summary {
   readonly audit: { readonly isFinal: boolean; readonly entries: number; readonly statements: number } | undefined;
 }
 
-export const totalOf = (sessions: readonly number[]): number => sessions.reduce((sum, ms) => sum + ms, 0);
+export const totalOf = (stretches: readonly number[]): number => stretches.reduce((sum, ms) => sum + ms, 0);
 
 /** Returns, for example, `42s`, `5m07s` or `2h05m`. */
 export function formatSpan(ms: number): string {

@@ -39,7 +39,7 @@ const good: Summary = {
     operations: ["payment"],
     programs: ["gateway"],
   },
-  sessions: [20 * minute, 40 * minute],
+  stretches: [20 * minute, 40 * minute],
   series: { memory: gateway(40), files: gateway(40), disk: [], latency: [] },
   faults: [kill],
   operations: new Map([["payment", 9]]),
@@ -75,7 +75,7 @@ test.each<[string, Partial<Summary>, string, readonly string[]]>([
   ],
   ["no faults", { plan: { ...good.plan, faults: [] } }, "unknown", ["faults"]],
   ["no last audit", { audit: { ...good.audit!, isFinal: false } }, "unknown", ["answers", "books"]],
-  ["an interruption", { sessions: [minute], faults: [] }, "unknown", ["time", "faults"]],
+  ["an interruption", { stretches: [minute], faults: [] }, "unknown", ["time", "faults"]],
 ])("%s", (_, change, state, names) => {
   const verdict = judge({ ...good, ...change });
   const others = verdict.checks.filter((check) => check.state !== "passed").map(({ name }) => name);

@@ -28,8 +28,8 @@ const resources = {
 const result = (state: State, ...lines: readonly string[]): Result => ({ state, lines });
 
 export function judge(summary: Summary): Verdict {
-  const { plan, sessions, audit, longestStallMs, operations } = summary;
-  const isOver = totalOf(sessions) >= plan.wantedMs;
+  const { plan, stretches, audit, longestStallMs, operations } = summary;
+  const isOver = totalOf(stretches) >= plan.wantedMs;
   const unless = (check: Finding["check"], otherwise: Result): Result => {
     const found = summary.findings.filter((finding) => finding.check === check);
     return found.length > 0
@@ -43,7 +43,7 @@ export function judge(summary: Summary): Verdict {
     ({ kind }) => kind,
   );
   const stall = `the longest time without a settled payment was ${formatSpan(longestStallMs)}, and ${formatSpan(plan.maxStallMs)} are allowed`;
-  const time = `${formatSpan(totalOf(sessions))} of ${formatSpan(plan.wantedMs)}, ${formatSpan(Math.max(0, ...sessions))} without a break`;
+  const time = `${formatSpan(totalOf(stretches))} of ${formatSpan(plan.wantedMs)}, ${formatSpan(Math.max(0, ...stretches))} without a break`;
   const checks = Object.entries({
     time: result(isOver ? "passed" : "unknown", time),
     answers: unless("answers", audited("none was wrong")),

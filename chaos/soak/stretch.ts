@@ -1,4 +1,4 @@
-/** One session of a soak: from the start of the swarm until the time is over, or until it is interrupted. */
+/** One stretch of a soak: from the start of the swarm until the time is over, or until it is interrupted. */
 import { join } from "node:path";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
@@ -17,7 +17,7 @@ import { buildReleases, startDevnet } from "./target/devnet.ts";
 import { type Access, openTarget, type Target } from "./target/target.ts";
 import { formatSpan, totalOf } from "./verdict/summary.ts";
 
-export interface SessionOptions {
+export interface StretchOptions {
   readonly directory: string;
   readonly database: Database;
   /** It has a plan. */
@@ -39,7 +39,7 @@ const readIntervalMs = 10_000;
 const progressIntervalMs = 60_000;
 
 /** Rejects if the swarm cannot be started or reached. Everything that it has started has ended by then. */
-export async function runSession(options: SessionOptions): Promise<void> {
+export async function runStretch(options: StretchOptions): Promise<void> {
   const { record, access, onProgress, signal } = options;
   await using resources = new AsyncDisposableStack();
   const directory = join(options.directory, "devnet");
@@ -64,12 +64,12 @@ export async function runSession(options: SessionOptions): Promise<void> {
   await Promise.race([running, devnet?.cluster.failed ?? running]);
 }
 
-async function soak(target: Target, options: SessionOptions): Promise<void> {
+async function soak(target: Target, options: StretchOptions): Promise<void> {
   const { database, record, rate, onProgress, signal } = options;
   const plan = record.get("plan")!;
   const isOwnDevnet = !options.access;
-  // A session that is resumed would otherwise repeat the first one's faults.
-  const seed = plan.seed + record.sessions().length;
+  // A stretch that is resumed would otherwise repeat the first one's faults.
+  const seed = plan.seed + record.stretches().length;
   seedOperations(seed);
   const books = new Books(database);
   const load = new Load(target, books, record, { rate, isOwnDevnet }, signal);
@@ -86,9 +86,11 @@ async function soak(target: Target, options: SessionOptions): Promise<void> {
   await unlessInterrupted(load.resume());
   if (signal.aborted) return;
   const began = record.now();
-  const sessionMs = Math.max(0, plan.wantedMs - began);
-  record.beginSession();
-  onProgress(`session ${record.sessions().length} has begun, with the seed ${seed} and ${formatSpan(sessionMs)} to go`);
+  const stretchMs = Math.max(0, plan.wantedMs - began);
+  record.beginStretch();
+  onProgress(
+    `stretch ${record.stretches().length} has begun, with the seed ${seed} and ${formatSpan(stretchMs)} to go`,
+  );
 
   const ended = new AbortController();
   const watching = AbortSignal.any([signal, ended.signal]);
@@ -102,8 +104,8 @@ async function soak(target: Target, options: SessionOptions): Promise<void> {
   void every(progressIntervalMs, () => onProgress(describeProgress(record)));
 
   const timeIsOver = new AbortController();
-  void sleep(sessionMs, signal).then(() => timeIsOver.abort());
-  const calm = () => isCalm(record.now() - began, sessionMs, plan.growthWindowMs);
+  void sleep(stretchMs, signal).then(() => timeIsOver.abort());
+  const calm = () => isCalm(record.now() - began, stretchMs, plan.growthWindowMs);
   const scene = { target, record, signal, random: createRandom(seed), isCalm: calm, excuse: sampler.excuse };
   const recovered = new AbortController();
   const disturbing = disturb(scene, plan.faults, options.pauseMs, timeIsOver.signal)

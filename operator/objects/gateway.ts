@@ -445,6 +445,6 @@ function restartAnnotations(
     JSON.stringify(isWriter ? { ...each, webhook: undefined, group: undefined } : each),
   );
   settings.push(...leftOut);
-  if (netting) settings.push(JSON.stringify(netting));
+  for (const other of [netting, spec.gateway.schemeReleases]) if (other) settings.push(JSON.stringify(other));
   return settings.length === 0 ? {} : { [institutionsAnnotation]: digestOf(settings.sort()) };
 }

@@ -64,7 +64,7 @@ export const orderedByAnnotation = qualified("ordered-by");
 /** On a gateway's pod: digest of the configuration that it has to read. */
 export const configAnnotation = qualified("config");
 
-/** On gateways' pods: digest of `spec.gateway.institutions` and of the archivers' names. */
+/** On gateways' pods: digest of the settings that they read only at their start, such as those of each bank. */
 export const institutionsAnnotation = qualified("institutions");
 
 /** On pods: names of the labels and annotations that the spec gave to them alone. */

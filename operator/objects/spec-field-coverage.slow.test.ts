@@ -176,6 +176,29 @@ test("every field has an effect", () => {
   expect(ineffective.map(({ path }) => path)).toEqual([]);
 });
 
+/** Returns the gateways' pod template, and the part of their configuration that they read only at their start. */
+function gatewaysAtStart(of: ValidatorSwarmSpec) {
+  const input = { swarm, spec: of, validators: [], serving: { revision: "", spec: of }, green: undefined };
+  const objects = gatewayObjects(input, platform).map(({ object }) => Object(object));
+  const named = (kind: string) => objects.find((each) => each.kind === kind);
+  const config = JSON.parse(named("ConfigMap").data["config.json"]);
+  for (const reloaded of ["validators", "archives", "shards", "elsewhere", "bankEndpoints", "log"])
+    delete config[reloaded];
+  return { config: JSON.stringify(config), template: JSON.stringify(named("Deployment")?.spec.template) };
+}
+
+test("gateways restart for every field that they read only at their start", () => {
+  const before = gatewaysAtStart(spec);
+  // The genesis cannot change once gateways run.
+  const unread = leaves
+    .filter(({ path }) => !isElsewhere(path) && !path.startsWith("genesis."))
+    .filter((field) => {
+      const { config, template } = gatewaysAtStart(withAnother(field));
+      return config !== before.config && template === before.template;
+    });
+  expect(unread.map(({ path }) => path)).toEqual([]);
+});
+
 test("every field listed as covered elsewhere exists", () => {
   const paths = fields.map(({ path }) => path);
   expect(Object.keys(elsewhere).filter((path) => !paths.includes(path.replace(/\[\]$/, "")))).toEqual([]);

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -346,6 +347,7 @@ test("docs/operations/governance.md names every kind, and its examples can be si
     text
       .replaceAll("$BIC", "QSWNNL2AXXX")
       .replaceAll(/\$(KEY|DELEGATE)/g, keys[0] ?? "")
+      .replaceAll(/\b[A-Z]+_KEY\b/g, (placeholder) => createHash("sha256").update(placeholder).digest("hex"))
       .replace(/\$\(awk .*\.crt\)/, "-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----"),
   );
   expect(examples.length).toBeGreaterThan(0);

@@ -1,7 +1,6 @@
 /** One long-lived stream to a peer, with a bounded queue of outgoing frames. */
 import type { Stream, StreamMessageEvent } from "@libp2p/interface";
 import { createFrameReader, encodeFrameHeader, type Frame, frameHeaderLength } from "./frames.ts";
-import { batchWindowUpdates } from "./muxer.ts";
 
 export interface FramedStream {
   /** Returns false if the frame does not fit into the queue, or if the stream is gone. */
@@ -43,7 +42,6 @@ export function createFramedStream(options: FramedStreamOptions): FramedStream {
   let open = true;
   let writable = true;
 
-  batchWindowUpdates(stream);
   const reader = createFrameReader(options.frameBytes, options.onFrame);
   stream.addEventListener("message", onMessage);
   stream.addEventListener("drain", onDrain);

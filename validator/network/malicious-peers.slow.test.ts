@@ -193,12 +193,12 @@ test("gossip that has gone one-way is bypassed at once, and its link is reset", 
   const connected = peerEvent(host, raw.self, "connected");
   host.setPeers([{ peer: raw.self, addresses: [] }]);
   const [urgent] = await lanes(raw, host);
-  const [spare, live] = [await raw.open(host, "/meshsub/1.1.0"), await raw.open(host, "/meshsub/1.1.0")];
+  const [live, spare] = [await raw.open(host, "/meshsub/1.1.0"), await raw.open(host, "/meshsub/1.1.0")];
   spare.send(subscription());
   urgent.send(encode({ kind: "key", correlation: 0, protocol: "none", payload: randomBytes(32) }));
   await connected;
 
-  // Gossipsub sees the end of a spare connection as a failed stream. Then the live stream's subscription arrives.
+  // Gossipsub forgets the peer when its newest stream fails. Then the live stream's subscription arrives.
   spare.abort(new Error("the spare connection closed"));
   await halfClosed.promise;
   live.send(subscription());

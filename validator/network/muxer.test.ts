@@ -1,7 +1,7 @@
 import type { Stream } from "@libp2p/interface";
 import { multiaddrConnectionPair } from "@libp2p/utils";
 import { expect, test } from "vitest";
-import { batchWindowUpdates, createMuxer, skipUnobservedEvents } from "./muxer.ts";
+import { createMuxer, skipUnobservedEvents } from "./muxer.ts";
 
 /** Returns two ends of one stream, and a function that counts the receiver's writes to the connection. */
 async function streamPair(): Promise<{ outbound: Stream; inbound: Stream; answers: () => number }> {
@@ -32,22 +32,27 @@ function received(stream: Stream, bytes: number): Promise<void> {
 
 test("small messages are not answered one by one", async () => {
   const { outbound, inbound, answers } = await streamPair();
-  batchWindowUpdates(inbound);
   const all = received(inbound, 1_000 * 100);
   for (let i = 0; i < 1_000; i++) outbound.send(Buffer.alloc(100, i));
   await all;
   expect(answers()).toBeLessThan(5);
 });
 
-test("many windows' worth passes", async () => {
+// Messages this large spend the read budget, so the stream is paused just when its window is due to be renewed.
+test.each([
+  { protocol: "", header: [] },
+  { protocol: "/meshsub/1.2.0", header: [0x80, 0x80, 0x10] },
+  { protocol: "/validator-swarm/bulk", header: [0, 0, 4, 0] },
+])("many windows' worth passes on a stream of the protocol $protocol", async ({ protocol, header }) => {
   const { outbound, inbound } = await streamPair();
-  batchWindowUpdates(inbound);
-  const megabyte = Buffer.alloc(1024 * 1024);
-  const all = received(inbound, 40 * megabyte.length);
-  for (let i = 0; i < 40; i++)
-    if (!outbound.send(megabyte))
-      await new Promise((resolve) => outbound.addEventListener("drain", resolve, { once: true }));
-  await all;
+  await received(inbound, 1);
+  inbound.protocol = protocol;
+  const message = Buffer.concat([Buffer.from(header), Buffer.alloc(256 * 1024)]);
+  for (let i = 0; i < 160; i++) {
+    const arrived = received(inbound, message.length);
+    outbound.send(message);
+    await arrived;
+  }
 });
 
 test("a sent message dispatches an event only if there is a listener", async () => {

@@ -1,7 +1,7 @@
 /** Streams that share one connection: their settings, and bounds on what the peer can make them do and keep. */
-import { type MessageStream, type Stream, StreamMessageEvent, type StreamMuxerFactory } from "@libp2p/interface";
+import { type MessageStream, StreamMessageEvent, type StreamMuxerFactory } from "@libp2p/interface";
 import { yamux } from "@libp2p/yamux";
-import { StreamState, YamuxStream } from "@libp2p/yamux/stream";
+import type { YamuxStream } from "@libp2p/yamux/stream";
 import { createBudgetedReader, type WireFormat } from "./read-budget.ts";
 
 /**
@@ -102,18 +102,13 @@ function coalesceControlFrames(connection: MessageStream): void {
 /** Applies the read budget to members' frames and to gossip. */
 function applyReadBudget(stream: YamuxStream): YamuxStream {
   const dispatch = stream.dispatchEvent.bind(stream);
-  const deliver = (data: StreamMessageEvent["data"]) => {
-    dispatch(new StreamMessageEvent(data));
-    // The muxer asks for an update when data arrives, which may be before its turn.
-    stream.sendWindowUpdate();
-  };
+  const deliver = (data: StreamMessageEvent["data"]) => void dispatch(new StreamMessageEvent(data));
   let receive: ReturnType<typeof createBudgetedReader> | undefined;
   stream.dispatchEvent = (event) => {
     if (!(event instanceof StreamMessageEvent)) return dispatch(event);
     // The protocol is known once both sides have agreed on it.
     const format = receive ? undefined : formatOf(stream.protocol);
     if (format) receive = createBudgetedReader(stream, format, deliver);
-    if (format === gossipRpcs) batchWindowUpdates(stream);
     if (!receive) return dispatch(event);
     receive(event.data);
     return true;
@@ -124,25 +119,6 @@ function applyReadBudget(stream: YamuxStream): YamuxStream {
 function formatOf(protocol: string): WireFormat | undefined {
   if (protocol.startsWith("/validator-swarm/")) return memberFrames;
   return protocol.startsWith("/meshsub/") ? gossipRpcs : undefined;
-}
-
-/**
- * Makes a long-lived stream update the window only when half of it is used up. yamux would answer every data frame with
- * a window update, so a small message would cost two packets.
- */
-export function batchWindowUpdates(stream: Stream): void {
-  if (!(stream instanceof YamuxStream)) return;
-  const open = stream.sendWindowUpdate.bind(stream);
-  let used = 0;
-  stream.addEventListener("message", ({ data }) => {
-    used += data.byteLength;
-  });
-  stream.sendWindowUpdate = () => {
-    const { state } = stream;
-    if (state === StreamState.Paused || (state === StreamState.Established && used < windowBytes / 2)) return;
-    used = 0;
-    open();
-  };
 }
 
 /**

@@ -280,8 +280,9 @@ function pingInTurns(
 }
 
 /**
- * Gossipsub 17.1.1 keeps its state by peer, not by connection. When a spare or earlier connection ends, it half-closes
- * its outbound stream on the live one and never reopens it, but keeps reading. That stream's `status` stays "open".
+ * Gossipsub 17.2.9 keeps its state by peer, not by connection. When a peer's newest stream fails, as with a spare
+ * connection, it half-closes its outbound stream on the live one and never reopens it, but keeps reading. That stream's
+ * `status` stays "open".
  */
 function isWritableGossipStream({ protocol, direction, writeStatus }: Stream): boolean {
   return protocol.startsWith("/meshsub/") && direction === "outbound" && writeStatus === "writable";

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { dateAt } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { createSimClock, createSimWorld } from "../simulator/ports/sim-clock.ts";
 import { createGuardedClock } from "./jump-resistant-clock.ts";
 import { type Swarm, startSwarm } from "./testing/swarm.ts";
@@ -95,7 +96,8 @@ describe("a swarm", () => {
     const swarm = await startSwarm({ seed: 13 });
     for (const node of swarm.nodes) node.clock.wakeAfter(day);
     await swarm.world.runFor(5_000);
-    swarm.submit(1, swarm.message({ id: "a", life: day + 3_600_000 }));
+    const valueDate = dateAt(swarm.nodes[1]!.clock.now().wall);
+    swarm.submit(1, swarm.message({ id: "a", life: day + 3_600_000, valueDate }));
     await swarm.until(allSettled(swarm, 1), 10_000);
   });
 

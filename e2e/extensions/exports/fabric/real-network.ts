@@ -2,6 +2,7 @@
  * A channel of Fabric's own programs on loopback: an orderer, two peers of the bank, and one of the auditor. It needs
  * `jq`, and some interface with an IPv4 address besides loopback, without which a peer does not start.
  */
+
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
@@ -9,6 +10,7 @@ import { connect, createSecureServer, type ServerHttp2Stream } from "node:http2"
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { parse } from "yaml";
+import { readSections } from "../../../../testkit/docs/command-runner.ts";
 import { eventually } from "../../../../testkit/wait.ts";
 import { startServer, writeFolder } from "../server-process.ts";
 import { channel, createDelayLine, type Network, type NetworkOptions, organizations } from "./network.ts";
@@ -21,8 +23,8 @@ const onlyFileOf = (folder: string) => text(folder, readdirSync(folder)[0]!);
 
 /** Returns the guide's commands that package and install the chaincode. */
 function installCommands(): string {
-  const guide = text(import.meta.dirname, "../../../../docs/integration/fabric.md");
-  return /^### 1\..*?```console\n(.*?)```/ms.exec(guide)![1]!;
+  const step = readSections("integration/fabric.md").find(({ text }) => text.startsWith("### 1."))!;
+  return /```console\n(.*?)```/s.exec(step.text)![1]!;
 }
 
 /**

@@ -32,13 +32,13 @@ export const linkMutants: readonly Mutant[] = [
         replace: "return state;",
       },
     ],
-    test: { file: `${folder}/without-hub.test.ts`, title: "outlasts the hub's later rows" },
+    test: { file: "protocol/ledger/links/without-hub.test.ts", title: "outlasts the hub's later rows" },
   },
   {
     name: "links: a move sheds a shard's suspension",
     breaks: "governors can stop a bank without the hub",
     edits: [{ file: `${folder}/execution.ts`, search: "if (state.links.suspensions?.[index]) continue;", replace: "" }],
-    test: { file: `${folder}/without-hub.test.ts`, title: "is not shed by a move" },
+    test: { file: "protocol/ledger/links/without-hub.test.ts", title: "is not shed by a move" },
   },
   {
     name: "links: a packet outlasts the set-link of its block",
@@ -46,25 +46,25 @@ export const linkMutants: readonly Mutant[] = [
     edits: [
       { file: `${folder}/execution.ts`, search: "link?.peer === findLink(before, name)!.peer", replace: "!!link" },
     ],
-    test: { file: `${folder}/way-back.test.ts`, title: "do not come back with their packet" },
+    test: { file: "protocol/ledger/links/way-back.test.ts", title: "do not come back with their packet" },
   },
   {
     name: "links: a hub that has paid again takes a shard with a lost move",
     breaks: "a bank pays nothing twice",
     edits: [{ file: `${folder}/judgement.ts`, search: " || checkReport(state, taken.link, outbox)", replace: "" }],
-    test: { file: `${folder}/way-back.test.ts`, title: "takes nothing from that shard" },
+    test: { file: "protocol/ledger/links/way-back.test.ts", title: "takes nothing from that shard" },
   },
   {
     name: "links: a packet that was held back renews the directory",
     breaks: "a shard does not pay for ever on an old directory",
     edits: [{ file: `${folder}/execution.ts`, search: "Math.min(completeAt, time)", replace: "time" }],
-    test: { file: `${folder}/without-hub.test.ts`, title: "held back or repeated" },
+    test: { file: "protocol/ledger/links/without-hub.test.ts", title: "held back or repeated" },
   },
   {
     name: "links: every packet begins at the directory's first page",
     breaks: "banks cannot hold back a shard's directory",
     edits: [{ file: `${folder}/directory.ts`, search: "end > from && ", replace: "" }],
-    test: { file: `${folder}/directory.test.ts`, title: "hold back no suspension" },
+    test: { file: "protocol/ledger/links/directory.test.ts", title: "hold back no suspension" },
   },
   {
     name: "links: a moved share is not cut to fit",
@@ -76,7 +76,7 @@ export const linkMutants: readonly Mutant[] = [
         replace: "unpackShare(movedShare)",
       },
     ],
-    test: { file: `${folder}/moved-shares.test.ts`, title: "gets what its new home has left" },
+    test: { file: "protocol/ledger/links/moved-shares.test.ts", title: "gets what its new home has left" },
   },
   {
     name: "links: a bank departs with a hold",

@@ -18,7 +18,6 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "npm run verify --long": "tools/verify/main.slow.test.ts",
   "npm run verify -f -t": "tools/verify/main.slow.test.ts",
   "npm run verify -t": "tools/verify/main.slow.test.ts",
-  "npm run verify FABRIC_BIN -f": "needs a release of Fabric; run manually",
   "npm start --banks": "e2e/sites/banks/banks.e2e.ts",
   "npm start --demo": "e2e/docs/console/readme-picture.e2e.ts",
   "npm start --file": "testkit/docs/devnet-process.ts",

@@ -38,6 +38,16 @@ test("small messages are not answered one by one", async () => {
   expect(answers()).toBeLessThan(5);
 });
 
+test("many windows' worth passes while the sender keeps the window full", async () => {
+  const { outbound, inbound } = await streamPair();
+  const megabyte = Buffer.alloc(1024 * 1024);
+  const all = received(inbound, 40 * megabyte.length);
+  for (let i = 0; i < 40; i++)
+    if (!outbound.send(megabyte))
+      await new Promise((resolve) => outbound.addEventListener("drain", resolve, { once: true }));
+  await all;
+});
+
 // Messages this large spend the read budget, so the stream is paused just when its window is due to be renewed.
 test.each([
   { protocol: "", header: [] },

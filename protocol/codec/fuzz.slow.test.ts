@@ -43,11 +43,13 @@ const push = fc
   .map(([batch, privates]) => ({ batch: batch.bytes, privates }));
 const proof = fc.option(fc.record({ block: blocks, finalization: certificates }), { nil: undefined });
 const number = fc.maxSafeNat();
-const batchesRequests = fc.record({
-  digests: fc.array(someDigest, { maxLength: 3 }),
-  private: fc.boolean(),
-  height: number.map(height),
-});
+const batchesRequests = fc
+  .tuple(fc.array(fc.tuple(someDigest, number.map(height)), { maxLength: 3 }), fc.boolean(), fc.boolean())
+  .map(([wanted, isPrivate, isOld]) => ({
+    digests: wanted.map(([name]) => name),
+    private: isPrivate,
+    heights: isOld ? wanted.map(([, at]) => at) : [],
+  }));
 const blocksRequests = fc.record({
   tip: fc.option(someDigest, { nil: undefined }),
   above: number.map(height),

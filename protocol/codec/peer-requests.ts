@@ -35,8 +35,8 @@ export interface FetchBatchesRequest {
   readonly digests: readonly Digest[];
   /** True to get the private payloads too. */
   readonly private: boolean;
-  /** Height of a settled block with all these batches, however old; 0 for recent batches. */
-  readonly height: Height;
+  /** For each digest, the height of a settled block with the batch, however old. Empty for recent batches. */
+  readonly heights: readonly Height[];
 }
 
 export interface FetchBlocksRequest {
@@ -131,7 +131,7 @@ function readPush({ batch, private: privates }: WireBatchPush): Decoded<BatchPus
 
 export function encodeFetchBatches(request: FetchBatchesRequest): Uint8Array {
   const digests = request.digests.map((name) => hexToBytes(name));
-  const fields = { digests, private: request.private, height: BigInt(request.height) };
+  const fields = { digests, private: request.private, heights: request.heights.map(BigInt) };
   return toBinary(FetchBatchesRequestSchema, create(FetchBatchesRequestSchema, fields));
 }
 
@@ -139,9 +139,10 @@ export function decodeFetchBatches(bytes: Uint8Array): Decoded<FetchBatchesReque
   const wire = parse(FetchBatchesRequestSchema, bytes);
   if (!wire || wire.digests.length > maxDigests || wire.digests.some((name) => name.length !== 32))
     return refused("fetch-batches: out of bounds");
-  if (wire.height > maxNumber) return refused("fetch-batches: out of bounds");
-  const height = toHeight(Number(wire.height));
-  return decoded({ digests: wire.digests.map(toDigest), private: wire.private, height });
+  if (![0, wire.digests.length].includes(wire.heights.length) || wire.heights.some((height) => height > maxNumber))
+    return refused("fetch-batches: out of bounds");
+  const heights = wire.heights.map((height) => toHeight(Number(height)));
+  return decoded({ digests: wire.digests.map(toDigest), private: wire.private, heights });
 }
 
 export function encodeBatches(pushes: readonly BatchPush[]): Uint8Array {

@@ -1,6 +1,7 @@
 /** Answers from one bank's list. Nothing here reads a block, or the list of another bank. */
 
 import { Code } from "@connectrpc/connect";
+import { readAhead } from "../../../lib/async/read-ahead.ts";
 import { toHex, viewOf } from "../../../protocol/codec/binary-reader-writer.ts";
 import { creditorOf } from "../../../protocol/codec/payment-message.ts";
 import type { PrivateItem } from "../../../protocol/codec/private-payload.ts";
@@ -17,8 +18,8 @@ import type { ProvenDirectory } from "../../../protocol/ledger/proofs/proven-dir
 import { isReceived, noReceipt, receiptCode } from "../../../protocol/ledger/state/receipt-codes.ts";
 import { BlockPrunedError, type SettledBlock } from "../../../validator/driver/service-interfaces.ts";
 import { retryLater } from "../../../validator/rpc/errors.ts";
-import { mapConcurrently, storeConcurrency } from "../../stores/object-store.ts";
-import { type BlobReader, createLoader } from "../blobs.ts";
+import { storeConcurrency } from "../../stores/object-store.ts";
+import { createLoader } from "../blobs.ts";
 import { type HeightSpan, mayInvolve } from "../catalog.ts";
 import { type DataKeys, dataOwner } from "../personal-data.ts";
 import { chunksOfSegment, readItems } from "../private-items.ts";
@@ -44,23 +45,6 @@ function requireListed({ head }: ArchiveSnapshot, height: number): void {
 }
 
 /**
- * Yields a list's parts in each object. A store is slow to answer, so objects are read together. Their number grows
- * from one, because a large bank's page is full after the first.
- */
-async function* readAhead(blobs: BlobReader, spans: AsyncIterable<HeightSpan>, list: number) {
-  const batch: HeightSpan[] = [];
-  const readBatch = () =>
-    mapConcurrently(batch.splice(0), async (span) => [span, await readParts(blobs, span, list)] as const);
-  let size = 1;
-  for await (const span of spans) {
-    if (batch.push(span) < size) continue;
-    yield* await readBatch();
-    size = Math.min(2 * size, storeConcurrency);
-  }
-  yield* await readBatch();
-}
-
-/**
  * Returns the next parts of a list, from height `from` up to `to` at most. Rejects with `BlockPrunedError`,
  * `ArchiveDamageError` or `StoreError`, and with UNAVAILABLE while they are being rebuilt.
  */
@@ -78,7 +62,8 @@ export async function readListPage(
   let bytes = 0;
   let objects = 0;
   const spans = walkLists(blobs, head.lists, (each) => overlaps(each) && mayInvolve(each, list));
-  for await (const [span, stored] of readAhead(blobs, spans, list)) {
+  const read = async (span: HeightSpan) => [span, await readParts(blobs, span, list)] as const;
+  for await (const [span, stored] of readAhead(spans, read, { most: storeConcurrency })) {
     for (const part of stored.filter(overlaps)) {
       parts.push(part);
       bytes += part.content.length;

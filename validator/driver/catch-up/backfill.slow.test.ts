@@ -10,7 +10,13 @@ import { decodeOutcome, encodeOutcome } from "../../../protocol/ledger/block-out
 import { verifyProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import type { PaymentState, ProofResult } from "../service-interfaces.ts";
 import { createSwarm, type Swarm, type SwarmOptions } from "../testing/swarm.ts";
-import { allMembers, awaitResult, expectSameRoots, tamperWithReplies } from "../testing/swarm-helpers.ts";
+import {
+  allMembers,
+  awaitResult,
+  expectSameRoots,
+  submitUntilSettled,
+  tamperWithReplies,
+} from "../testing/swarm-helpers.ts";
 import { anchorOf, clockOf } from "../testing/trust-anchor.ts";
 
 const awaitQuery = <T>(swarm: Swarm, query: Promise<T>) => awaitResult(swarm, query, 1_000);
@@ -185,6 +191,25 @@ test("waits for a private payload that only one peer fails to serve", async () =
   isAlone = false;
   await swarm.until(() => missing(swarm, 4) === 0, 120_000);
   await expectProven(swarm, 4, "a", message);
+});
+
+test("small old blocks come with far fewer requests than blocks", async () => {
+  const blocks = 64;
+  let requests = 0;
+  const port = tamperWithReplies((_, protocol, truth) => {
+    if (protocol === "fetch-batches") requests += 1;
+    return truth;
+  });
+  const swarm = await startPrunedSwarm({ port }, async (begun) => {
+    for (let i = 0; i < blocks; i++) await submitUntilSettled(begun, i % 4, `a${i}`, 1);
+  });
+  const { settledHeight } = swarm.status(0);
+  await swarm.until(() => allMembers.every((i) => swarm.nodes[i]!.store!.lowestHeight > settledHeight), 200_000);
+  requests = 0;
+  await swarm.start(4);
+  await swarm.until(() => missing(swarm, 4) === 0 && swarm.nodes[4]!.store!.lowestHeight > settledHeight, 60_000);
+  expect(requests).toBeGreaterThan(0);
+  expect(requests).toBeLessThanOrEqual(blocks / 8);
 });
 
 test("a peer that takes seconds for each batch holds up the old blocks for seconds, not for minutes", async () => {

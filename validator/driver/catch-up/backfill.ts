@@ -4,17 +4,11 @@
  * goes on where it was.
  */
 
-import { type Batch, checkBatchInSteps } from "../../../protocol/codec/batch.ts";
-import {
-  decodeBatches,
-  decodeBlocks,
-  encodeFetchBatches,
-  encodeFetchBlocks,
-} from "../../../protocol/codec/peer-requests.ts";
+import type { Batch } from "../../../protocol/codec/batch.ts";
+import { decodeBlocks, encodeFetchBlocks } from "../../../protocol/codec/peer-requests.ts";
 import type { Block, Certificate, Digest, Height } from "../../../protocol/consensus/types.ts";
 import { height as toHeight } from "../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../protocol/consensus/voting-power.ts";
-import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { decidedMessages, decodeOutcome } from "../../../protocol/ledger/block-outcome.ts";
 import { StorageFaultError } from "../../storage/storage-errors.ts";
 import type { BackfilledBlock } from "../../storage/types.ts";
@@ -28,6 +22,7 @@ import { matchPrivatePayloads } from "../mempool/batches/receiver.ts";
 import type { DriverContext } from "../options.ts";
 import { createPeerRanking } from "../peers/ranking.ts";
 import { beginTransfer, type Transfer } from "./minimum-rate-transfer.ts";
+import { digestsOf, fetchOldBatches } from "./old-batches.ts";
 import { fetchOutcome } from "./outcome-transfer.ts";
 import { verifyOutcome } from "./outcome-verification.ts";
 
@@ -66,7 +61,7 @@ type Step =
 
 /** `stop` resolves when no write is under way. */
 export function createBackfill(options: BackfillOptions): { stop(): Promise<void> } {
-  const { clock, runCooperatively, store, guard, membership, ledger, limits } = options;
+  const { clock, runCooperatively, store, guard, membership, ledger } = options;
   /** Blocks up to this height belong to the chain that this one was restored from, or are forgotten or erased. */
   const floor = () => Math.max(baseHeight(options.chain), ledger().forgotten, store.archive.dropUpTo);
   let stopped = false;
@@ -159,6 +154,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
   ): Promise<Step> {
     let { height, hash } = first;
     let bytes = 0;
+    const oldBatches = fetchOldBatches(options, from, blocks.toReversed());
     try {
       for (let i = blocks.length - 1; i >= 0 && !stopped; i--) {
         const block = blocks[i] as Block;
@@ -166,7 +162,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
         if (!leaf) break;
         const past =
           block.hash === hash && block.header.height === height
-            ? await fetchBlockContent(from, block, outcomes[i] as Uint8Array, leaf)
+            ? await fetchBlockContent(from, oldBatches, block, outcomes[i] as Uint8Array, leaf)
             : "a block that is not its child's parent";
         if (typeof past === "string") options.penalizePeer(from.peer, past);
         if (!past || typeof past === "string" || stopped) break;
@@ -178,7 +174,6 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
         hash = block.header.parent;
         height = toHeight(height - 1);
         if (bytes > bytesPerSecond) break;
-        await clock.yield();
       }
       if (stopped) return { kind: "nothing" };
       writing = store.history.flush(-1);
@@ -199,13 +194,13 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
    */
   async function fetchBlockContent(
     { peer, transfer }: Source,
+    oldBatches: ReturnType<typeof fetchOldBatches>,
     block: Block,
     sent: Uint8Array,
     leaf: Uint8Array,
   ): Promise<Omit<BackfilledBlock, "finalization"> | string | undefined> {
     const batches = new Map<Digest, Batch>();
     const privates: BackfilledBlock["privates"][number][] = [];
-    const missing = new Set(block.body.batches.map(({ digest }) => digest));
     const claimed = sent.length > 0 ? sent : await fetchOutcome(transfer, block.header.height);
     if (!claimed) return undefined;
     const claimedOutcome = decodeOutcome(claimed);
@@ -213,28 +208,20 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     // The payload of a message that an earlier block decided is kept with that one.
     const decided = new Set(decidedMessages(claimedOutcome.value));
     const isDecided = (message: string) => decided.has(message);
-    while (missing.size > 0) {
-      const digests = [...missing].slice(0, limits.replyBatches);
-      const request = encodeFetchBatches({ digests, private: true, height: block.header.height });
-      const reply = await transfer("fetch-batches", request);
-      const pushes = reply && decodeBatches(reply);
-      if (stopped || pushes?.kind !== "ok" || pushes.value.length === 0) return undefined;
-      for (const push of pushes.value) {
-        const request = { sender: `member ${peer}` };
-        const batch = await runCooperatively(request, checkBatchInSteps(push.batch, sha256));
-        if (batch.kind === "refused" || !missing.delete(batch.value.digest)) return "a batch that was not asked for";
-        batches.set(batch.value.digest, batch.value);
-        const zone = options.view.zoneName(batch.value.zone);
-        const isOurs = zone !== undefined && membership().storesZone(zone);
-        const parts = isOurs
-          ? await runCooperatively(request, matchPrivatePayloads(batch.value, push.privates, isDecided))
-          : { parts: [], missing: false };
-        if (parts === "false") return "private payloads that are not those committed to";
-        if (parts.missing) peersWithoutPayloads.add(peer);
-        if (parts.missing && requiresPayloads) return undefined;
-        privates.push(...parts.parts);
-        await clock.yield();
-      }
+    for (const digest of digestsOf(block)) {
+      const next = await oldBatches.next();
+      if (next.done) return next.value;
+      if (stopped) return undefined;
+      const { batch, privates: sentPayloads } = next.value;
+      batches.set(digest, batch);
+      const zone = options.view.zoneName(batch.zone);
+      if (zone === undefined || !membership().storesZone(zone)) continue;
+      const request = { sender: `member ${peer}` };
+      const parts = await runCooperatively(request, matchPrivatePayloads(batch, sentPayloads, isDecided));
+      if (parts === "false") return "private payloads that are not those committed to";
+      if (parts.missing) peersWithoutPayloads.add(peer);
+      if (parts.missing && requiresPayloads) return undefined;
+      privates.push(...parts.parts);
     }
     const institutionOf = (account: number) => ledger().accounts.fields(account).institution;
     const outcome = verifyOutcome(block, claimed, batches, leaf, institutionOf);

@@ -44,7 +44,7 @@ test.each([
     chain: () => ({ zoneName: () => "EU" }),
     limits: { replyBatches: 16, replyBytes: 1_000_000, batchPrivateBytes: 1_000_000 },
   };
-  const request = encodeFetchBatches({ digests: [batch.digest], private: true, height: height(at) });
+  const request = encodeFetchBatches({ digests: [batch.digest], private: true, heights: at ? [height(at)] : [] });
   const reply = unwrap(
     decodeBatches(await createPeerRequestHandler(options as PeerRequestOptions)("a peer", "fetch-batches", request)),
   );

@@ -1,5 +1,6 @@
 /** Serves batches, blocks and checkpoints to other validators, each reply within a bound. */
 
+import { readAhead } from "../../../lib/async/read-ahead.ts";
 import { parseBatchInSteps } from "../../../protocol/codec/batch.ts";
 import { concat, toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type BlockBytes, encodeBlock } from "../../../protocol/codec/block.ts";
@@ -56,6 +57,9 @@ export interface PeerRequestOptions
   >;
 }
 
+const pushBytes = (push: BatchPush | undefined): number =>
+  push ? push.privates.reduce((sum, { content }) => sum + content.length, push.batch.length) : 0;
+
 /** Returns the handler of peers' requests. The message of a rejection is sent to the peer. */
 export function createPeerRequestHandler(
   options: PeerRequestOptions,
@@ -79,16 +83,17 @@ export function createPeerRequestHandler(
   async function serveBatches(from: PeerName, bytes: Uint8Array): Promise<Uint8Array> {
     const request = decodeFetchBatches(bytes);
     if (request.kind === "refused") return rejectMalformed(from, request.error.reason);
-    const of = request.value.height === 0 ? undefined : request.value.height;
+    const { digests, heights, private: wantsPayloads } = request.value;
+    async function load([i, digest]: readonly [number, Digest]): Promise<BatchPush | undefined> {
+      const batch = await store.batch(digest, heights[i]);
+      return batch && { batch, privates: wantsPayloads ? await loadPrivatePayloads(batch, from, heights[i]) : [] };
+    }
     const found: BatchPush[] = [];
     let size = 0;
-    for (const digest of request.value.digests.slice(0, limits.replyBatches)) {
-      const batch = await store.batch(digest, of);
-      if (!batch) continue;
-      const privates = request.value.private ? await loadPrivatePayloads(batch, from, of) : [];
-      size += batch.length + privates.reduce((sum, part) => sum + part.content.length, 0);
+    for await (const push of readAhead(digests.slice(0, limits.replyBatches).entries(), load, { bytesOf: pushBytes })) {
+      size += pushBytes(push);
       if (found.length > 0 && size > limits.replyBytes) break;
-      found.push({ batch, privates });
+      if (push) found.push(push);
     }
     return encodeBatches(found);
   }
@@ -142,13 +147,18 @@ export function createPeerRequestHandler(
 
   /** Returns settled blocks from `above + limit` downwards, however old, as many as are kept here and fit. */
   async function settledBlocks(above: Height, limit: number): Promise<BlockRange & Pick<FetchBlocksReply, "outcomes">> {
+    const top = Math.min(above + limit, options.settled());
+    const heights = Array.from({ length: top - above }, (_, i) => toHeight(top - i));
+    async function load(at: Height) {
+      const final = await store.finalBlock(at);
+      const outcome = final && (await store.outcome(at));
+      return outcome && { block: encodeBlock(final.block), outcome };
+    }
     const found: { readonly block: BlockBytes; readonly outcome: Uint8Array }[] = [];
     let size = 0;
-    for (let at = Math.min(above + limit, options.settled()); at > above; at--) {
-      const final = await store.finalBlock(toHeight(at));
-      const outcome = final && (await store.outcome(toHeight(at)));
-      if (!outcome) break;
-      const block = encodeBlock(final.block);
+    for await (const kept of readAhead(heights, load, { bytesOf: (each) => each?.outcome.length ?? 0 })) {
+      if (!kept) break;
+      const { block, outcome } = kept;
       size += sizeOf(block) + outcome.length;
       if (found.length > 0 && size > limits.replyBytes) break;
       found.push({ block, outcome: outcome.length > limits.replyBytes ? new Uint8Array(0) : outcome });

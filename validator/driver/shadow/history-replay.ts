@@ -4,6 +4,7 @@
  * waits until the backfill has brought the blocks in between, and executes them in a fork that nothing depends on. Each
  * state root is compared with the one in the final headers.
  */
+import { readAhead } from "../../../lib/async/read-ahead.ts";
 import { checkBatchInSteps } from "../../../protocol/codec/batch.ts";
 import { bytesEqual } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type Block, type Digest, type Height, height as toHeight } from "../../../protocol/consensus/types.ts";
@@ -46,6 +47,7 @@ const maxAgeBlocks = 65_536;
 /** How long the backfill may stand still, ms. It rests for a minute when no peer has helped. */
 const backfillPatienceMs = 75_000;
 const pollMs = 250;
+const smallBlockBytes = 64 * 1024;
 
 export const nothingReplayed: HistoryReplay = {
   isDone: false,
@@ -124,7 +126,7 @@ async function certifiedRoot({ store }: ReplayOptions, height: Height): Promise<
 }
 
 async function executeUpToJoined(options: ReplayOptions, fork: SettlementLedger): Promise<Ending> {
-  const { joined, store, isCancelled, onProgress } = options;
+  const { joined, isCancelled, onProgress } = options;
   const execute = createForkExecutor(options, fork);
   const from = fork.executed.height;
   /** What the fork had computed and counted after each block that no header has confirmed yet. */
@@ -141,12 +143,11 @@ async function executeUpToJoined(options: ReplayOptions, fork: SettlementLedger)
     return own.isLast ? {} : undefined;
   }
 
-  while (fork.executed.height < joined.height && !isCancelled()) {
-    const at = toHeight(fork.executed.height + 1);
-    const block = (await store.finalBlock(at))?.block;
+  for await (const { at, block, batches } of readBlocks(options, from, joined.height)) {
+    if (isCancelled()) break;
     const ending = block && compare(block.header.rootHeight, block.header.root);
     if (ending) return ending;
-    const result = block && (await execute(block).catch(asFailure));
+    const result = block && (await execute(block, batches).catch(asFailure));
     if (typeof result === "string") return { failure: `height ${at}: ${result}` };
     if (!result) return { problem: `block ${at} is no longer on this volume` };
     if (await dependsOnForgottenIds(options, fork, result))
@@ -156,6 +157,21 @@ async function executeUpToJoined(options: ReplayOptions, fork: SettlementLedger)
     computed.set(at, { root: result.root, payments, isLast });
   }
   return compare(joined.height, joined.root) ?? {};
+}
+
+/**
+ * Yields the final blocks above `from` up to `to`, with the bytes of their batches if they are small. Each read from a
+ * busy volume takes long, and a chain with little traffic has thousands of small blocks.
+ */
+function readBlocks({ store }: ReplayOptions, from: Height, to: Height) {
+  const heights = Array.from({ length: to - from }, (_, i) => toHeight(from + 1 + i));
+  return readAhead(heights, async (at) => {
+    const block = (await store.finalBlock(at))?.block;
+    const references = block?.body.batches ?? [];
+    const isSmall = references.reduce((sum, { bytes }) => sum + bytes, 0) <= smallBlockBytes;
+    const batches = isSmall ? await Promise.all(references.map(({ digest }) => store.batch(digest, at))) : [];
+    return { at, block, batches };
+  });
 }
 
 /** The chain has executed the block, so any error but the disk's speaks against this release. */
@@ -172,15 +188,15 @@ function createForkExecutor({ clock, store, runCooperatively }: ReplayOptions, f
     () => fork,
     () => time,
   );
-  return async (block: Block): Promise<ExecutedBlock | undefined> => {
+  return async (block: Block, readBefore: readonly (Uint8Array | undefined)[]): Promise<ExecutedBlock | undefined> => {
     ({ time } = block.header);
     fork.begin(block);
-    for (const { digest } of block.body.batches) {
-      const bytes = await store.batch(digest, block.header.height);
+    for (const [i, { digest }] of block.body.batches.entries()) {
+      const bytes = readBefore[i] ?? (await store.batch(digest, block.header.height));
       const batch = bytes && (await runCooperatively({ sender: "replay" }, checkBatchInSteps(bytes, sha256)));
       if (batch?.kind !== "ok" || batch.value.digest !== digest) return undefined;
       const stored = { batch: batch.value, authenticUnder: [] };
-      await runSliced(fork.apply(batch.value, (i) => isAuthentic(stored, i, view, time)));
+      await runSliced(fork.apply(batch.value, (message) => isAuthentic(stored, message, view, time)));
     }
     await prepareCrypto(block);
     await clock.yield();

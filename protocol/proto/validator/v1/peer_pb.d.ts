@@ -439,11 +439,11 @@ export declare type FetchBatchesRequest = Message<"validator.v1.FetchBatchesRequ
   private: boolean;
 
   /**
-   * Height of a settled block that has all these batches, however old; 0: search recent blocks.
+   * For each digest, the height of a settled block that has the batch, however old. Empty: search recent blocks.
    *
-   * @generated from field: uint64 height = 3;
+   * @generated from field: repeated uint64 heights = 3;
    */
-  height: bigint;
+  heights: bigint[];
 };
 
 /**

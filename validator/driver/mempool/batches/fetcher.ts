@@ -2,7 +2,7 @@
 import { type BatchPush, decodeBatches, encodeFetchBatches } from "../../../../protocol/codec/peer-requests.ts";
 import { certifiedBatches } from "../../../../protocol/consensus/batch-index.ts";
 import { newestExecuted, type State } from "../../../../protocol/consensus/state.ts";
-import { type BatchReference, type Digest, height, type SeatIndex } from "../../../../protocol/consensus/types.ts";
+import type { BatchReference, Digest, SeatIndex } from "../../../../protocol/consensus/types.ts";
 import { powerOf } from "../../../../protocol/consensus/voting-power.ts";
 import type { ChainView } from "../../chain/executed-state-view.ts";
 import type { Membership } from "../../chain/seat-mapping.ts";
@@ -432,7 +432,7 @@ export function requestFrom(
   peer: PeerName,
   digests: readonly Digest[],
 ) {
-  const bytes = encodeFetchBatches({ digests, private: true, height: height(0) });
+  const bytes = encodeFetchBatches({ digests, private: true, heights: [] });
   return network.request(peer, "fetch-batches", bytes, limits.requestTimeoutMs);
 }
 

@@ -27,7 +27,9 @@ export interface Change {
   readonly run: (scene: Scene) => Promise<string>;
   /** True if it takes a validator down, so that a fault of another would be one too many. */
   readonly needsAllValidators?: true;
-  /** Default: unless it is calm. */
+  /** True if it spares the processes that a calm lets live long. */
+  readonly fitsCalm?: true;
+  /** Default: always. */
   readonly isPossible?: (scene: Scene) => boolean;
 }
 
@@ -156,7 +158,7 @@ export const changes = {
   },
   "rolling-upgrade": { needsAllValidators: true, run: async (scene) => `to ${await rollOut(scene, "Rolling")}` },
   scale: {
-    isPossible: () => true,
+    fitsCalm: true,
     async run(scene) {
       const replicas = choose(scene, [5, 6]);
       await patchSpec(scene, { replicas, gateway: { replicas: 3 } });
@@ -170,7 +172,7 @@ export const changes = {
     },
   },
   "rotate-seat-keys": {
-    isPossible: () => true,
+    fitsCalm: true,
     async run(scene) {
       const { name, identity } = seatToReplace(scene);
       await command(scene, `replace ${name}`);
@@ -179,7 +181,7 @@ export const changes = {
     },
   },
   "rotate-bank-key": {
-    isPossible: (scene) => !scene.isCalm() && banksToRotate(scene).length > 0,
+    isPossible: (scene) => banksToRotate(scene).length > 0,
     async run(scene) {
       const bic = choose(scene, banksToRotate(scene));
       await completeRotation(scene, bic, randomBytes(32).toString("hex"), false);
@@ -188,7 +190,7 @@ export const changes = {
   },
   "damaged-disk": {
     needsAllValidators: true,
-    isPossible: () => true,
+    fitsCalm: true,
     async run(scene) {
       const { name, identity } = seatToReplace(scene);
       const pod = podOfSeat(scene, name);

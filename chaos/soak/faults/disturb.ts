@@ -35,11 +35,12 @@ export async function disturb(
 ): Promise<void> {
   const { target, record, random, signal } = scene;
   const withValidators = createMutex();
-  const draw = <Kind extends string>(kinds: readonly Kind[]) =>
+  const draw = <Kind extends string>(kinds: readonly Kind[], needsStorm?: (kind: Kind) => boolean) =>
     shuffleKinds(
       kinds.filter((kind) => wanted.includes(kind)),
       record.faults(),
       random,
+      needsStorm,
     );
 
   function noteFailure(error: unknown): void {
@@ -100,7 +101,12 @@ export async function disturb(
 
   async function change(): Promise<void> {
     const table: Readonly<Record<string, Change>> = changes;
-    const [kind] = draw(kindsOf(table).filter((each) => table[each]!.isPossible?.(scene) ?? !scene.isCalm()));
+    const possible = kindsOf(table).filter((each) => table[each]!.isPossible?.(scene) ?? true);
+    const needsStorm = (each: string) => !table[each]!.fitsCalm;
+    const [kind] = draw(
+      possible.filter((each) => !needsStorm(each) || !scene.isCalm()),
+      needsStorm,
+    );
     if (!kind) return;
     const { run, needsAllValidators } = table[kind]!;
     const carryOut = async () => {

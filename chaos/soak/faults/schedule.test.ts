@@ -19,3 +19,9 @@ test("a kind that has never happened comes first, until it has been missed three
   };
   expect([firsts(2), firsts(3)]).toEqual([new Set(["b"]), new Set(["a", "b"])]);
 });
+
+test("of the kinds that have never happened, those come first that a calm rules out", () => {
+  const past = [{ kind: "rollback", outcome: "happened" }] as const;
+  const order = shuffleKinds(["rollback", "scale", "rollout"], past, Math.random, (kind) => kind !== "scale");
+  expect(order).toEqual(["rollout", "scale", "rollback"]);
+});

@@ -15,11 +15,15 @@ export function isCalm(sinceMs: number, stretchMs: number, growthWindowMs: numbe
   return calmMs >= growthWindowMs && (sinceMs >= stretchMs || sinceMs % cycleMs >= cycleMs - calmMs);
 }
 
-/** Returns the kinds in random order, but those first that have never happened. `random`: uniform in [0, 1). */
+/**
+ * Returns the kinds in random order, but those first that have never happened. Among these, the ones that a calm rules
+ * out lead, because the others can wait for it. `random`: uniform in [0, 1).
+ */
 export function shuffleKinds<Kind extends string>(
   kinds: readonly Kind[],
   past: readonly Pick<FaultRecord, "kind" | "outcome">[],
   random: () => number,
+  needsStorm: (kind: Kind) => boolean = () => false,
 ): Kind[] {
   // A kind that cannot be injected at all must not starve the others.
   const isDue = (kind: Kind) => {
@@ -27,7 +31,7 @@ export function shuffleKinds<Kind extends string>(
     return tries.length < 3 && tries.every(({ outcome }) => outcome !== "happened");
   };
   return kinds
-    .map((kind) => ({ kind, rank: random() - Number(isDue(kind)) }))
+    .map((kind) => ({ kind, rank: random() - (isDue(kind) ? 1 + Number(needsStorm(kind)) : 0) }))
     .sort((a, b) => a.rank - b.rank)
     .map(({ kind }) => kind);
 }

@@ -1,6 +1,6 @@
 /** The Events of whole rollouts of the model, as a person reads them. */
 import { expect, test } from "vitest";
-import type { Announced } from "../api/operator-state.ts";
+import type { Announced, StoredOperatorState } from "../api/operator-state.ts";
 import type { ValidatorSwarmStatus } from "../api/status.ts";
 import { toStatus } from "./api-conversion.ts";
 import { findMilestones } from "./milestones.ts";
@@ -68,4 +68,17 @@ test("a rolling update has a beginning and an end, and a lost pod is no update",
   ]);
   const evicted = withoutProcess(running, "s-r0-0-g1", { state: "ended", deleting: true });
   expect(reasonsOf(statusesOf([running, ...traceFrom(evicted, rolling)], rolling))).toEqual([]);
+});
+
+test("greens that are stopped for a stall are a warning, and no second beginning", () => {
+  const inStage = (stage: string) => upgrade.find(({ rollout }) => rollout?.stage === stage)!;
+  const { announced } = findMilestones(undefined, inStage("Shadowing"));
+  const stateAfter = (times: number) =>
+    ({ rollout: { withdrawn: { at: "2027-01-09T13:50:59Z", times } } }) as StoredOperatorState;
+  const first = findMilestones(announced, inStage("Starting"), [undefined, stateAfter(1)]);
+  const again = (times: number) =>
+    findMilestones(first.announced, inStage("Starting"), [stateAfter(1), stateAfter(times)]).milestones;
+  expect(first.milestones).toMatchObject([{ type: "Warning", reason: "SettlementSuffers" }]);
+  expect(again(1)).toEqual([]);
+  expect(again(2)).toEqual(first.milestones);
 });

@@ -14,7 +14,7 @@ export interface Milestone {
 }
 
 type Rollout = NonNullable<ValidatorSwarmStatus["rollout"]>;
-type Refusals = readonly (Pick<StoredOperatorState, "refused"> | undefined)[];
+type States = readonly (Pick<StoredOperatorState, "refused" | "rollout"> | undefined)[];
 
 const normal = (reason: string, note: string, action = "RollOut"): Milestone => ({
   type: "Normal",
@@ -28,15 +28,18 @@ const warning = (...parts: Parameters<typeof normal>): Milestone => ({ ...normal
 export function findMilestones(
   before: Announced | undefined,
   status: ValidatorSwarmStatus,
-  states: Refusals = [],
+  states: States = [],
 ): { readonly announced: Announced | undefined; readonly milestones: readonly Milestone[] } {
   const { rollout, canary } = status;
   if (!rollout || status.seatsOutdated) return { announced: before, milestones: [] };
   const announced = summarize(status, rollout, before);
   if (!before) return { announced, milestones: [] };
-  const isNew = announced.stage !== before.stage || announced.revision !== before.revision;
+  const stopped = withdrawal(states);
+  // A withdrawal returns to the first stage, but begins no rollout.
+  const isNew = (announced.stage !== before.stage && stopped.length === 0) || announced.revision !== before.revision;
   const milestones = [
     ...refusal(states),
+    ...stopped,
     ...seatMoves(before, announced, rollout),
     ...(isNew ? [...ending(before, announced, status), ...beginning(announced, rollout)] : []),
     ...(canary && canary.stage !== before.canary ? [canaryStage(canary)] : []),
@@ -61,10 +64,17 @@ function summarize(status: ValidatorSwarmStatus, rollout: Rollout, before: Annou
   };
 }
 
-function refusal([was, is]: Refusals): readonly Milestone[] {
+function refusal([was, is]: States): readonly Milestone[] {
   if (!is?.refused || is.refused.at === was?.refused?.at) return [];
   const note = `The validators refused a change that the operator had asked for: ${is.refused.reason}`;
   return [warning("ChangeRefused", note, "ChangeChain")];
+}
+
+function withdrawal([was, is]: States): readonly Milestone[] {
+  if ((is?.rollout?.withdrawn?.times ?? 0) <= (was?.rollout?.withdrawn?.times ?? 0)) return [];
+  const note =
+    "The new (green) validators are stopped, because payments stalled while they ran. They start again after a pause. If that repeats, give the nodes more processor time.";
+  return [warning("SettlementSuffers", note)];
 }
 
 function seatMoves(before: Announced, now: Announced, { seats }: Rollout): readonly Milestone[] {

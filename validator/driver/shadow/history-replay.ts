@@ -182,7 +182,8 @@ function asFailure(error: unknown): string {
 
 /** Returns a function that executes the fork's next block as the executor would; undefined if a batch is missing. */
 function createForkExecutor({ clock, store, runCooperatively }: ReplayOptions, fork: SettlementLedger) {
-  const runSliced = createTimeSlicer(clock, () => 0);
+  // A validator without a vote keeps nobody waiting, so the replay gets the longest slices.
+  const runSliced = createTimeSlicer(clock, () => Number.POSITIVE_INFINITY);
   let time = 0;
   const view = createChainView(
     () => fork,
@@ -199,7 +200,8 @@ function createForkExecutor({ clock, store, runCooperatively }: ReplayOptions, f
       await runSliced(fork.apply(batch.value, (message) => isAuthentic(stored, message, view, time)));
     }
     await prepareCrypto(block);
-    await clock.yield();
+    // Blocks without batches must use up the slice too.
+    await runSliced([].values());
     return fork.end();
   };
 }

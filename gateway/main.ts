@@ -48,7 +48,7 @@ async function serve(
   const grpcPort = grpc && (await listen(grpc.server, { host, port: config.listen.grpcPort! }));
   const port = await listen(server, config.listen);
   // Banks have no business with the causes, so only the metrics port has them.
-  const routes = reachRoutes(gateway.unreachedKeys);
+  const routes = reachRoutes(() => [...gateway.unreachedKeys(), ...gateway.revocationLists.unreached()]);
   const probes = config.metrics && (await serveProbes(config.metrics, { ...gatewayProbes(gateway), routes }));
   log.info({ host, port, grpcPort, metricsPort: probes?.port, tls: tls !== undefined }, "started");
 

@@ -22,7 +22,8 @@ const whyUnfit = ({ notReady, lagging }: GatewayContext) => notReady() ?? laggin
 
 function whyNotReady(hub: GatewayContext): string {
   const { chains, config } = hub;
-  if (hub.revocationLists.isStarting) return "revocation lists are being fetched";
+  const withoutLists = hub.revocationLists.whyNotReady();
+  if (withoutLists) return withoutLists;
   const all = chains.all();
   if (config.readyWithAllChains && isUnavailable(all)) return all.reason;
   const faults = chains.followed().map(whyUnfit);

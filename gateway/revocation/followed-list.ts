@@ -35,7 +35,7 @@ export class FollowedList {
   #isFetching = false;
   /** Whether an address has served the held list in the last round; undefined before the first has ended. */
   #isConfirmed: boolean | undefined;
-  #loggedFaults = "";
+  #faults = "";
 
   constructor(source: ListSource, authority: X509Certificate) {
     this.#source = source;
@@ -65,6 +65,11 @@ export class FollowedList {
     return this.list ? endOf(this.list) : 0;
   }
 
+  /** What went wrong at each address in the last round; "" if nothing did. */
+  get faults(): string {
+    return this.#faults;
+  }
+
   get isUntried(): boolean {
     return this.#held === undefined && this.#isConfirmed === undefined;
   }
@@ -87,8 +92,8 @@ export class FollowedList {
     if (String(urls) === String(this.#urls)) this.#dueAt = performance.now() + waitMs;
     const faults = results.flatMap((reason, at) => (reason === undefined ? [] : [`${urls[at]}: ${reason}`]));
     if (this.#isConfirmed && !this.isCurrent(Date.now())) faults.push("the authority has not renewed its list in time");
-    if (faults.length > 0 && String(faults) !== this.#loggedFaults) log.warn({ faults }, "revocation-list-unusable");
-    this.#loggedFaults = String(faults);
+    if (faults.length > 0 && String(faults) !== this.#faults) log.warn({ faults }, "revocation-list-unusable");
+    this.#faults = String(faults);
   }
 
   /** Takes the list at this address unless it is older. Returns why not; undefined if it is the held one now. */

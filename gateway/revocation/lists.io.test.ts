@@ -139,6 +139,7 @@ describe.skipIf(!hasOpenssl)("revocation lists (need openssl)", () => {
     expect([await statusOf(system), await statusOf(other), server.requests]).toEqual([503, 200, 0]);
     expect(await statusOf(system, `/institutions/${bic}/policy`)).toBe(200);
     await soon(() => gauge("end_timestamp_seconds")).toBe("0");
+    expect(gateway.revocationLists.unreached()).toEqual([expect.stringContaining(`not allow this address for ${bic}`)]);
 
     const hanging = await serveList(() => {});
     await name([hanging.url, server.url]);
@@ -146,6 +147,17 @@ describe.skipIf(!hasOpenssl)("revocation lists (need openssl)", () => {
     gateway.useValidators({ ...gateway.config, bankEndpoints });
     await soon(() => statusOf(system)).toBe(200);
     expect(isReady()).toBe(true);
+  });
+
+  test("a new gateway that can fetch no list is not ready, so it replaces none that has them", async () => {
+    const { own, server, rivalsServer, start } = await setUp();
+    [server.answer, rivalsServer.answer] = [down, down];
+    const { gateway, isReady } = await start();
+    await until(() => gateway.revocationLists.unreached().length === 2);
+    expect(probesForBanks(gateway).ready()).toContain("no revocation list could be fetched");
+    server.answer = own.list();
+    await until(isReady);
+    expect(gateway.revocationLists.unreached()).toEqual([expect.stringMatching(`${rival}'s authority ca: .*HTTP 500`)]);
   });
 
   test("renewing an authority's certificate brings no listed one back, under either name", async () => {

@@ -49,6 +49,8 @@ export class RevocationLists {
   #entries = new Map<string, Entry>();
   /** The lists that the chain named when this gateway started, and still names. Only these delay its readiness. */
   #first: readonly Entry[] | undefined;
+  /** Number of the served banks' authorities, with a list or without. */
+  #authorities = 0;
 
   constructor(options: Options) {
     this.#options = options;
@@ -82,10 +84,28 @@ export class RevocationLists {
       : `the revocation list of the authority ${name} is for another distribution point than this certificate's`;
   }
 
-  /** True until each list has been asked for once. A list that fails, or is named later, keeps no other bank waiting. */
-  get isStarting(): boolean {
+  /**
+   * Returns why this gateway must not replace a running one yet; undefined if it may. A list that fails, or is named
+   * later, keeps no other bank waiting. But if none has arrived, the cause may be this pod's network, and only the
+   * running gateways still have the lists.
+   */
+  whyNotReady(): string | undefined {
+    const missing = this.#neverFetched();
+    if (missing.some(({ followed }) => followed.isUntried)) return "revocation lists are being fetched";
+    const admitsNobody = missing.length > 0 && missing.length === this.#authorities;
+    return admitsNobody ? "no revocation list could be fetched, so no bank could be admitted" : undefined;
+  }
+
+  /** Names each list that this gateway has asked for in vain since it started, with the cause. */
+  unreached(): readonly string[] {
+    return this.#neverFetched()
+      .filter(({ followed }) => !followed.isUntried)
+      .map(({ labels, followed }) => `the list of ${labels.bic}'s authority ${labels.authority}: ${followed.faults}`);
+  }
+
+  #neverFetched(): readonly Entry[] {
     this.#current();
-    return this.#first?.some(({ followed }) => followed.isUntried) ?? false;
+    return this.#first?.filter(({ followed }) => followed.list === undefined) ?? [];
   }
 
   /** Resolves when the signal aborts. Rejects only for a bug. */
@@ -121,9 +141,11 @@ export class RevocationLists {
     const before = this.#entries;
     this.#directory = newest;
     this.#entries = new Map();
+    this.#authorities = 0;
     for (const { bic } of config.institutions) {
       const bank = newest.institutions.get(newest.institution(bic) ?? -1);
       for (const authority of bank?.policy?.access.authorities ?? []) {
+        this.#authorities += 1;
         const { name, revocationLists = [] } = authority;
         const parsed = revocationLists.length > 0 && parseAuthority(authority);
         if (!parsed) continue;

@@ -1,4 +1,4 @@
-/** Whether archivers and gateways reach their buckets and keys. A pod that is ready may never have. */
+/** Whether archivers and gateways reach their buckets, keys and revocation lists. A pod that is ready may never have. */
 import { tryParseJson } from "../../lib/json.ts";
 import { type Reach, reachSchema } from "../../lib/service/reach.ts";
 import { failed, inProgress, type Progress, patienceMs } from "../api/progress.ts";
@@ -17,7 +17,7 @@ export const createReachLookup = (): ReachLookup =>
 
 const obstacles = {
   Archiver: { reason: "StoreUnreachable", unknown: "AwaitingStore", needs: "its stores" },
-  Gateway: { reason: "KeyUnreachable", unknown: "AwaitingKey", needs: "its keys" },
+  Gateway: { reason: "KeyOrListUnreachable", unknown: "AwaitingKey", needs: "its keys or revocation lists" },
 } as const;
 
 /** Reasons that end without an event, once a person has mended something outside the cluster. */

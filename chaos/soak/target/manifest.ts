@@ -42,6 +42,8 @@ export function soakManifest(screeningUrl?: string) {
     gateway: { replicas: 2, ...local },
     archive: { intervalSeconds: 2 },
     rollout: rolloutSpec,
+    // In a cluster the runner reads every pod's metrics through the API server, which the policies do not admit.
+    ...(!local && { security: { networkPolicy: false } }),
   });
   addGovernorsProof(swarmName, manifest.spec.genesis.governance);
   return { ...manifest, metadata: { name: swarmName } };

@@ -153,7 +153,7 @@ scenario("a gateway that has never reached a key in KMS says why, until it does"
   await name(network.createKey("stranger"));
   await swarm.objects.delete(pods, swarm.gateway(0).name);
   const cause = new RegExp(`^Gateway quickstart-gateway .* the key of ${singapore}: AWS KMS answers AccessDenied`);
-  await awaitCondition(swarm, "Reconciling", "KeyUnreachable", cause);
+  await awaitCondition(swarm, "Reconciling", "KeyOrListUnreachable", cause);
   await name(network.createKey("signer"));
   await awaitCondition(swarm, "Reconciling", "Reconciled");
 });

@@ -240,7 +240,7 @@ test("blocks that execute well count for nothing without a quorum's certificate"
   expect(await replay()).toMatchObject({ height: middle, problems: expect.stringContaining("certificate") });
 });
 
-test("an archive that is missing or away gives no restore point, unless the other is read or a height is chosen", async () => {
+test("an archive that is missing or away gives no restore point, unless a height is chosen", async () => {
   const { replay, optionsOf, store, newest, start, middle, top } = await copyStores();
   const refuse = () => Promise.reject(new StoreError("the proxy is down"));
   const empty = openDirectoryStore(temporaryFolder());
@@ -256,7 +256,16 @@ test("an archive that is missing or away gives no restore point, unless the othe
     expect(await findRestorePoint(optionsOf(0, [archive]))).toEqual({ failure: { reason, message } });
     expect(await replay(height, [archive])).toMatchObject({ height });
   }
-  expect(await replay(0, [away, store])).toMatchObject({ height: top, problems: expect.stringContaining("proxy") });
+  // The one that is away may be the only one whose archiver has kept up.
+  expect((await findRestorePoint(optionsOf(0, [away, store]))).failure?.message).toContain(`all blocks after ${top},`);
+  expect(await replay(top, [away, store])).toMatchObject({ height: top, problems: expect.stringContaining("proxy") });
+  expect(await replay(0, [empty, store])).toMatchObject({ height: top });
+});
+
+test("damaged heads do not use up the search for the newest intact one", async () => {
+  const { replay, store, chainId, head, top } = await copyStores();
+  for (let i = 1; i <= 100; i++) await store.put(headKey(chainId, head.sequence + i), new Uint8Array(1));
+  expect(await replay()).toMatchObject({ height: top, problems: expect.stringContaining("100 heads") });
 });
 
 test("a state that the genesis does not name is refused", async () => {

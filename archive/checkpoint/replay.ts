@@ -142,7 +142,8 @@ async function openStart({ config, store }: ReplayOptions, height: number): Prom
 
 /**
  * The command `replay`: finds the newest certified state that the archives lead to, up to the configured height. Fails
- * if it can read none of them, because an outage or a wrong prefix must not undo the payments that they hold.
+ * if there is none, or if one cannot be read and so may reach further than the others: neither a wrong prefix nor an
+ * outage must undo the payments that an archive holds.
  */
 export async function findRestorePoint(options: ReplayOptions): Promise<RunOutcome> {
   const { chainId, height } = options.config;
@@ -166,10 +167,10 @@ export async function findRestorePoint(options: ReplayOptions): Promise<RunOutco
     const reason = fault ?? (isUncertified ? "no certificate in the archive proves a later state" : undefined);
     if (reason) problems.unshift(`the replay of ${view.store.name} stops after block ${certified.height}: ${reason}`);
   }
-  if (options.archives.length > 0 && best.height < limit && views.every(({ store }) => unavailable.has(store))) {
+  if (options.archives.length > 0 && best.height < limit && (views.length === 0 || unavailable.size > 0)) {
     const choice = `To give up all blocks after ${best.height}, ask for that height (spec.restoreFrom.height)`;
     const reason = unavailable.size > 0 ? "StoreUnavailable" : "NotFound";
-    return toFailedOutcome(failed(reason, `no archive can be read to its end. ${choice}. ${problems.join("; ")}`));
+    return toFailedOutcome(failed(reason, `an archive cannot be read to its end. ${choice}. ${problems.join("; ")}`));
   }
   const archiveHeight = views[0]?.head.height ?? 0;
   if (views.length > 0 && archiveHeight < best.height)

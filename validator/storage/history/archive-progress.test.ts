@@ -25,6 +25,18 @@ test("each zone counts with its faster archiver, and neither main archiver can l
   expect(progress).toMatchObject({ height: 80, heightOfAll: 10, highest: 10, problem: "the second lags" });
 });
 
+test("a zone that only a dead main archiver lists is no longer waited for after an hour", async () => {
+  const { progress, clock } = await open();
+  await progress.record({ ...report, hasSecond: true, zones: ["EU"], height: 100 });
+  await progress.record({ ...report, zone: "EU", height: 100 });
+  clock.now = hourMs - 1;
+  await progress.record({ ...report, isSecond: true, height: 900 });
+  expect(progress.height).toBe(100);
+  clock.now = hourMs;
+  await progress.record({ ...report, isSecond: true, height: 901 });
+  expect(progress.height).toBe(901);
+});
+
 test("a second archiver is forgotten only once the first has denied it for an hour in which it was silent", async () => {
   const { progress, clock } = await open();
   async function after(ms: number, changes: object) {

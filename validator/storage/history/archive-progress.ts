@@ -64,8 +64,8 @@ export interface ArchiveProgress {
   record(report: ArchiveReport): Promise<void>;
 }
 
-/** Time for which a second archiver must be silent before the first is believed that there is none any more, ms. */
-const secondSilentMs = 3_600_000;
+/** Time for which one of two archivers must be silent before the other is believed about what archivers exist, ms. */
+const silentMs = 3_600_000;
 
 const isSameArchiver = (a: ArchiveReport, b: ArchiveReport) => a.zone === b.zone && !a.isSecond === !b.isSecond;
 
@@ -83,7 +83,13 @@ export async function openArchiveProgress(
   let reports = storedSchema.safeParse(tryParseJson(new TextDecoder().decode(stored))).data ?? [];
   /** The archiver that has got further comes first. */
   const reportsOf = (name: string) => reports.filter(({ zone }) => zone === name).sort((a, b) => b.height - a.height);
-  const zones = () => [...new Set(["", ...reports.flatMap((each) => (each.zone === "" ? each.zones : []))])];
+  /** When the first and the second main archiver last reported. Time in which this process did not run is no silence. */
+  const heardAt = { first: now(), second: now() };
+  const placeOf = ({ isSecond }: ArchiveReport) => (isSecond ? "second" : "first");
+  /** A dead archiver's list would have validators wait for a retired zone for ever, and then refuse payments. */
+  const listsZones = (report: ArchiveReport) =>
+    report.zone === "" && Math.max(heardAt.first, heardAt.second) - heardAt[placeOf(report)] < silentMs;
+  const zones = () => [...new Set(["", ...reports.filter(listsZones).flatMap((each) => each.zones)])];
   const leading = (field: "height" | "time" | "firstHeight") => zones().map((zone) => reportsOf(zone)[0]?.[field] ?? 0);
   /** By zone: since when its first archiver has denied a second that has not reported since. */
   const deniedSince = new Map<string, number>();
@@ -92,7 +98,7 @@ export async function openArchiveProgress(
       deniedSince.delete(zone);
       return false;
     }
-    return now() - deniedSince.getOrInsertComputed(zone, now) >= secondSilentMs;
+    return now() - deniedSince.getOrInsertComputed(zone, now) >= silentMs;
   }
   const writes = createMutex();
   let written = "";
@@ -145,6 +151,7 @@ export async function openArchiveProgress(
       const highest = Math.max(report.height, before?.highest ?? 0);
       const { problem, wrappingKeyId, hasSecond } = report;
       const isAlone = isSecondGone(report);
+      if (report.zone === "") heardAt[placeOf(report)] = now();
       reports = [
         ...reports.filter((each) => (isAlone ? each.zone !== report.zone : each !== before)),
         { ...(known ?? report), highest, problem, wrappingKeyId, hasSecond },

@@ -1,8 +1,11 @@
 /** A copy that the gateway can tell for one is never paid, however old. docs/reference/duplicates.md has what remains. */
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test } from "vitest";
+import { ed25519Signer } from "../lib/keys/ed25519.ts";
+import { findFreePort } from "../lib/testing/free-port.ts";
 import { utcDayOf } from "../lib/utc-day.ts";
-import { Netting } from "./netting/netting.ts";
-import type { WriterApi } from "./netting/writer-api.ts";
+import { buildAgentTransaction, buildInstitutionTransaction } from "../protocol/ledger/state/governance/transaction.ts";
+import { agent, entry, hpkeKey, netIn, opening, signCycle } from "../protocol/ledger/testing/netting.ts";
+import { bankSeed } from "./testing/directory-fixture.ts";
 import { harness, shardsOf } from "./testing/harness.ts";
 import { dayMs, fresh, said, useOthers } from "./testing/other-gateways.ts";
 import { type TestPayment, uetrAt, writeFile, writeHeader } from "./testing/pacs008-fixtures.ts";
@@ -10,6 +13,7 @@ import { type TestPayment, uetrAt, writeFile, writeHeader } from "./testing/pacs
 const it = harness();
 const { balance, startOther } = useOthers(it);
 const frankfurt = "QSWADEFFXXX";
+const stockholm = "QSWDSESSXXX";
 const original = { transactionId: "TX-A", endToEndId: "E2E-A" };
 const another = { uetr: uetrAt(2), transactionId: "TX-B", endToEndId: "E2E-B" };
 
@@ -43,9 +47,9 @@ test.each(["never", "only later"] as const)(
   "a marked copy with a new date is not paid if blocks were archived %s, unless its bank removes the mark",
   async (archived) => {
     const { time, other } = await payAndWait(8, archived);
-    const opening = balance();
+    const before = balance();
     const response = await other.post(marked("COPY", original, time));
-    expect([response.status, balance()]).toEqual([410, opening]);
+    expect([response.status, balance()]).toEqual([410, before]);
     expect(await response.text()).toContain("without the mark");
     expect(await said(other.post(unmarked("NEW", another, time)))).toBe("200 ACSC");
     expect(await said(other.post(marked("NEW", another, time))), "a resend gets its outcome").toBe("200 ACSC");
@@ -54,14 +58,21 @@ test.each(["never", "only later"] as const)(
   20_000,
 );
 
-test("an archive that reaches back a year lets a marked payment through", async () => {
-  const { time, other } = await payAndWait(367, "only later");
+test("a marked copy is not paid although its original is years older than the archive", async () => {
+  const { time, other } = await payAndWait(1_000, "only later");
+  expect((await other.post(marked("COPY", original, time))).status).toBe(410);
+}, 20_000);
+
+test("an archive of the whole chain tells a marked copy from a new payment at any age", async () => {
+  const { time, other } = await payAndWait(1_000, "always");
+  expect(await said(other.post(marked("COPY", original, time)))).toBe("422 DU03");
   expect(await said(other.post(marked("NEW", another, time)))).toBe("200 ACSC");
 }, 20_000);
 
-test("a marked copy that has lost its UETR is not paid, and a new payment without one is", async () => {
+test("a marked copy that has lost or changed its UETR is not paid, and a new payment without one is", async () => {
   const { time, other } = await payAndWait(8, "always");
-  expect((await other.post(marked("COPY", { ...original, uetr: undefined }, time))).status).toBe(410);
+  for (const uetr of [undefined, uetrAt(7)])
+    expect((await other.post(marked("COPY", { ...original, uetr }, time))).status).toBe(410);
   expect(await said(other.post(marked("NEW", { ...another, uetr: undefined }, time)))).toBe("200 ACSC");
 }, 20_000);
 
@@ -74,44 +85,98 @@ test("a marked copy is not paid long after its bank has moved, nor once its form
   await it.restart({ shards: shardsOf(it.swarm) }, undefined, () => time);
   expect(await said(it.post(marked("COPY", original, time)))).toBe("422 DU03");
   await it.swarm.validator.govern({ kind: "retire-link", name: "north" });
-  await it.swarm.pass(time);
-  await it.restart({ shards: [] }, undefined, () => time);
-  expect((await it.post(marked("AGAIN", original, time))).status).toBe(410);
+  for (const later of [time, time + 1_000 * dayMs]) {
+    await it.swarm.pass(later);
+    await it.restart({ shards: [] }, undefined, () => later);
+    expect((await it.post(marked("AGAIN", original, later))).status).toBe(410);
+  }
 }, 30_000);
 
-/** Makes Frankfurt a netting member whose writer has no payments. */
-function useWriter(more: Partial<WriterApi> = {}): void {
-  const { of } = Netting.prototype;
-  const spies = [
-    vi.spyOn(Netting.prototype, "of").mockImplementation(function (this: Netting, bic) {
-      return { ...of.call(this, bic), ...more };
-    }),
-    vi.spyOn(Netting.prototype, "ofMember").mockImplementation(function (this: Netting) {
-      return this.of(frankfurt);
-    }),
-  ];
-  onTestFinished(() => {
-    for (const spy of spies) spy.mockRestore();
-  });
+const groups = () => it.swarm.validator.services.settledSections()!.sections.netting;
+
+/** Opens a netting group whose agent never answers. In its one cycle, this member pays the other. Frankfurt is 0. */
+async function settleCycle(debtor: 0 | 1): Promise<void> {
+  const { services, chain } = it.swarm.validator;
+  const bics = [frankfurt, stockholm];
+  const keys = bics.map((bic) => ({ key: "", sign: ed25519Signer(bankSeed(bic)).sign }));
+  async function execute({ bytes }: { readonly bytes: Uint8Array }) {
+    expect(await services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
+    // Only a later header makes the state a settled one.
+    for (const _ of [1, 2]) await it.swarm.pass();
+  }
+  const members = bics.map((bic) => ({ bic, paymentLimit: 1_000, cycleLimit: 5_000 }));
+  const silent = { key: agent.key, address: `https://127.0.0.1:${await findFreePort()}` };
+  await it.swarm.govern({ ...opening({ members }), agent: silent } as ReturnType<typeof opening>);
+  const order = { group: "retail", bic: bics[debtor]!, expiresAt: Date.now() + 60_000 };
+  for (const action of [
+    { kind: "prefund-netting", ...order, sequence: 0, amount: 100 },
+    { kind: "register-netting-writer", ...order, sequence: 1, writer: { id: "a".repeat(32), key: hpkeKey } },
+  ] as const)
+    await execute(buildInstitutionTransaction(chain.chainId, action, keys[debtor]!.sign));
+  const group = groups()![0]!;
+  const cycle = signCycle(chain.chainId, group, netIn(group, [entry(debtor, 1 - debtor, 100)]), { keys });
+  await execute(buildAgentTransaction(chain.chainId, cycle, agent.sign));
+  expect(groups()![0]!.cycles).toHaveLength(1);
 }
 
-test("a netting member's marked payment is not paid, because no archive has netted ones", async () => {
-  useWriter();
-  expect((await it.post(marked("COPY", original))).status).toBe(410);
-  expect(await said(it.post(unmarked("COPY", original)))).toBe("200 ACSC");
-  expect(await said(it.post(marked("AGAIN", original)))).toBe("422 DU03");
-});
+test.each([
+  ["not paid if its bank has ever paid", 0, "410"],
+  ["paid if its bank has only received", 1, "200 ACSC"],
+] as const)(
+  "a marked payment is %s in a netting group, long after that has closed",
+  async (_, debtor, answer) => {
+    await settleCycle(debtor);
+    await it.swarm.govern({ kind: "close-netting-group", group: "retail" });
+    const time = Date.now() + 40 * dayMs;
+    for (const at of [Date.now() + dayMs, time, time]) await it.swarm.pass(at);
+    expect(groups()).toBeUndefined();
+    const other = await startOther({}, () => time);
+    expect(await said(other.post(marked("COPY", original, time)))).toMatch(new RegExp(`^${answer}`));
+    expect(await said(other.post(unmarked("NEW", another, time)))).toBe("200 ACSC");
+    expect(await said(other.post(marked("AGAIN", another, time)))).toBe("422 DU03");
+  },
+  20_000,
+);
 
-test("a file that a rebuilt writer may have skipped is neither paid nor rejected, on either route", async () => {
-  const reconciledUntil = Date.now() - 1_000;
-  const before = reconciledUntil - 1_000;
-  const paid = unmarked("PAID", { uetr: uetrAt(3), transactionId: "TX-C" }, before);
+/** Starts the gateway as Frankfurt's writer at this time, ms, and makes blocks until it has registered. */
+async function startWriter(reconciledUntil: number, time: number): Promise<void> {
+  const netting = { port: await findFreePort(), reconciledUntil: new Date(reconciledUntil).toISOString() };
+  await it.swarm.pass(time);
+  const institutions = [{ bic: frankfurt, keyFile: `${it.folder}/${frankfurt}` }];
+  await it.restart({ netting, institutions }, undefined, () => time);
+  async function isReady() {
+    await it.swarm.pass(time);
+    return /gateway_netting_writer_ready\{.*\} 1/.test(await it.metrics());
+  }
+  await expect.poll(isReady, { interval: 200, timeout: 30_000 }).toBe(true);
+}
+
+const netted = (file: string) => file.replace("</SttlmMtd>", "$&<ClrSys><Prtry>NG/retail</Prtry></ClrSys>");
+
+test("a writer that has skipped its bank's payments neither pays nor rejects any until their window has passed", async () => {
+  const created = Date.now();
+  const paid = unmarked("PAID", { uetr: uetrAt(3), transactionId: "TX-C" });
   expect(await said(it.post(paid))).toBe("200 ACSC");
-  useWriter({ findFile: async () => ({ payments: [], fence: { token: 0, closesAt: 0, reconciledUntil } }) });
-  const [open, opening] = [unmarked("OLD", original, before), balance()];
-  const netted = open.replace("</SttlmMtd>", "$&<ClrSys><Prtry>NG/euro</Prtry></ClrSys>");
-  for (const file of [open, netted])
-    expect([(await it.post(file)).status, (await it.withdraw(file)).status]).toEqual([410, 410]);
-  expect([await said(it.post(paid)), balance()]).toEqual(["200 ACSC", opening]);
-  expect(await said(it.post(unmarked("NEW", another)))).toBe("200 ACSC");
-});
+  await settleCycle(0);
+  const [lostAt, before] = [groups()![0]!.cycles[0]!.time, balance()];
+  const windowEnd = lostAt + it.gateway.directory()!.duplicateWindow;
+  // The second start finds the cycle behind it, and must remember the gap.
+  for (const time of [lostAt + 60_000, windowEnd - dayMs]) {
+    await startWriter(lostAt, time);
+    const copy = unmarked("COPY", original, time);
+    for (const file of [copy, netted(copy)])
+      expect([(await it.post(file)).status, (await it.withdraw(file)).status]).toEqual([410, 410]);
+    expect([await said(it.post(paid)), balance()]).toEqual(["200 ACSC", before]);
+  }
+  await startWriter(lostAt, windowEnd);
+  const old = unmarked("OLD", original, windowEnd).replace(/(?<=<CreDtTm>)[^<]+/, new Date(created).toISOString());
+  expect((await it.post(old)).status).toBe(410);
+  expect(await said(it.post(unmarked("NEW", another, windowEnd)))).toBe("200 ACSC");
+}, 120_000);
+
+test("a writer that has given up only what its bank received goes on paying", async () => {
+  await settleCycle(1);
+  const created = Date.now();
+  await startWriter(created + 1_000, created + 60_000);
+  expect(await said(it.post(unmarked("NEW", another, created)))).toBe("200 ACSC");
+}, 60_000);

@@ -4,7 +4,6 @@ import { json } from "node:stream/consumers";
 import * as fc from "fast-check";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { listenLocally } from "../lib/testing/free-port.ts";
-import { utcDayOf } from "../lib/utc-day.ts";
 import { parseMessage, readRecord } from "../protocol/codec/payment-message.ts";
 import { unwrap } from "../protocol/codec/testing/unwrap.ts";
 import { failLookups } from "../testkit/virtual-time/lying-proxy.ts";
@@ -262,22 +261,6 @@ test("a transfer between banks is screened, and a return with the UETR and the p
   expect(await send(returned, { "x-institution": "QSWDSESSXXX" })).toBe("RR04");
   expect(requests.at(-1)?.subjects).toMatchObject([
     { uetr: uetrAt(1), originalDetails: expect.stringContaining("Listed Ltd") },
-  ]);
-});
-
-test("a return that cannot be added up is screened with what is known of its original", async () => {
-  it.swarm.assume({ allowUnknownOriginals: true });
-  await start(answering());
-  await it.settle();
-  await it.swarm.forget();
-  await send(writeFile({ payments: [{ debtorName: "Listed Ltd" }] }));
-  await it.settle();
-  const returns = [{ transactionId: "TX-1" }, { uetr: uetrAt(9) }].map((quote) => ({ ...quote, amount: "1.00" }));
-  const date = utcDayOf(Date.now() + 2 * 86_400_000);
-  await send(writeReturn(returns, { date }), { "x-institution": "QSWDSESSXXX" });
-  expect(requests.at(-1)?.subjects).toMatchObject([
-    { uetr: uetrAt(1), originalDetails: expect.stringContaining("Listed Ltd") },
-    { uetr: uetrAt(9) },
   ]);
 });
 

@@ -62,7 +62,6 @@ test("sites that serve one bank may have different addresses, but none can weake
     { screening: { urls: [url] } },
     { approveEntries: false },
     { delaySeconds: 1 },
-    { allowUnknownOriginals: true },
   ]) {
     expect(mergeFirstControls(one, { ...one, ...weaker })).toBe("conflict");
     expect(mergeFirstControls({ ...one, ...weaker }, one)).toBe("conflict");

@@ -44,8 +44,8 @@ function storeControls(spec: ValidatorSwarmSpec): SomeControls {
 /** Returns the controls that `spec.genesis` states. The others come from fields that may change later. */
 function statedControls({ controls = {} }: Genesis, bank: Bank): SomeControls {
   const { delaySeconds, retentionDays, personalDataDays } = controls;
-  const { approveEntries, approveReleases, allowUnknownOriginals, latePayments } = bank;
-  const own = { approveEntries, approveReleases, allowUnknownOriginals, latePayments };
+  const { approveEntries, approveReleases, latePayments } = bank;
+  const own = { approveEntries, approveReleases, latePayments };
   return { delaySeconds, retentionDays, personalDataDays, ...own };
 }
 

@@ -44,6 +44,8 @@ interface DirectoryInstitution extends Home {
   readonly secondReference: SecondReference;
   /** The value before its last change, and that block's time, ms since the Unix epoch. */
   readonly formerReferences?: readonly FormerReference[] | undefined;
+  /** True if it has ever paid in a netting cycle. */
+  readonly hasNetted: boolean;
   readonly suspended: boolean;
   /** The key that signs bundles for the institution, and the largest payment it may sign, in minor units by currency. */
   readonly delegate:
@@ -232,6 +234,7 @@ export function readDirectory(response: GetDirectoryResponse, before?: Directory
         name: readSecondReference(name),
         until: Number(until),
       })),
+      hasNetted: institution.hasNetted,
       policyText: policy,
       policy: known?.policyText === policy ? known.policy : decodePolicy(policy),
       suspended,

@@ -18,7 +18,6 @@ export interface Permit {
   readonly signingRefusal: string | undefined;
   /** Why none of its data is read here. This gateway may be outside the bank's zone. */
   readonly readingRefusal: string | undefined;
-  readonly allowsUnknownOriginals: boolean;
   readonly pushingRefusal: (url: string) => string | undefined;
 }
 
@@ -54,7 +53,6 @@ function permitUnder(bic: string, all: readonly Controls[], wanted: ReturnType<t
     objections,
     signingRefusal: refusalOf(objections.find(({ control }) => control !== "webhooks")),
     readingRefusal,
-    allowsUnknownOriginals: all.every(({ allowUnknownOriginals }) => allowUnknownOriginals),
     pushingRefusal: (url) => readingRefusal ?? (isListed(url) ? undefined : UNLISTED_WEBHOOK),
   };
 }
@@ -65,7 +63,6 @@ function withoutControls(bic: string): Permit {
     objections: [],
     signingRefusal: refusal,
     readingRefusal: refusal,
-    allowsUnknownOriginals: false,
     pushingRefusal: () => refusal,
   };
 }

@@ -6,7 +6,7 @@
 import type { Work } from "../../lib/async/slices.ts";
 import { secondReferences } from "../../protocol/ledger/state/institutions/second-reference.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
-import { dayMs, earliestZoneMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
+import { earliestZoneMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import { type Directory, formerReferencesOf, idProfileOf } from "../chain/participant-directory.ts";
 import { MAX_ARCHIVE_LOOKUPS } from "../chain/pending-lookup.ts";
@@ -43,15 +43,10 @@ export function mayBeOldCopy(
 }
 
 /**
- * A marked document is paid only if the records reach back this far, or to the chain's beginning, ms. Without a bound, an
- * archive whose oldest blocks have expired would refuse all such documents for good.
- */
-const MARK_REACH_MS = 365 * dayMs;
-
-/**
  * Returns a verdict for each payment, or undefined if a validator or archive does not answer. It is `settled` if the
- * payment has settled at any time, in any of its bank's homes. If the records are too short to tell, it is
- * `no-longer-known` in a marked document, whose bank relies on this check, and `not-settled` in any other.
+ * payment has settled at any time, in any of its bank's homes. Nothing in a copy bounds its original's age. So if the
+ * records lack any of the bank's payments, the verdict is `no-longer-known` in a marked document, whose bank relies on
+ * this check, and `not-settled` in any other.
  */
 export async function findOldCopies(
   view: View,
@@ -59,19 +54,18 @@ export async function findOldCopies(
   payments: readonly Payment[],
 ): Promise<readonly Verdict[] | undefined> {
   const marked = isMarked(transfer);
-  const since = view.now() - MARK_REACH_MS;
   // A copy that has lost its UETR shares only a second reference with its original, which may have been another one.
-  const hasChanged = hasChangedReference(view, since);
+  const hasChanged = hasChangedReference(view, 0);
   const asked = payments.flatMap((payment, at): Asked[] => {
-    const { uetr, reference, transaction } = payment;
-    if (!marked || transaction.uetr !== undefined || !reference) return [{ at, uetr, since: 0 }];
+    const { uetr, reference } = payment;
+    if (!marked) return [{ at, uetr, since: 0 }];
     const others = hasChanged ? otherReferencesOf(view, payment, idsInDocument(transfer)) : [];
-    return [{ uetr }, { reference }, ...others].map((ids) => ({ at, ...ids, since: 0 }));
+    return [{ uetr }, ...(reference ? [{ reference }] : []), ...others].map((ids) => ({ at, ...ids, since: 0 }));
   });
-  const unlessFound = marked && hasGaps(view, transfer, since) ? "no-longer-known" : "not-settled";
+  const unlessFound = marked && hasGaps(view, transfer) ? "no-longer-known" : "not-settled";
   const verdicts = payments.map((): Verdict => unlessFound);
   for (const home of homesOf(view, view.institution)) {
-    const found = home && (await findSettled({ ...home, books: undefined, otherHomes: [] }, asked, since));
+    const found = home && (await findSettled({ ...home, books: undefined, otherHomes: [] }, asked));
     if (found === undefined) return undefined;
     for (const [i, { at }] of asked.entries())
       if (found[i] === "settled" || (marked && found[i] === "no-longer-known" && verdicts[at] !== "settled"))
@@ -82,45 +76,37 @@ export async function findOldCopies(
   return netted?.map((verdict, at) => (verdict === "settled" ? verdict : verdicts[at]!));
 }
 
-/** True if the bank may have paid since that time where no archive looks: in a netting group, or a retired shard. */
-function hasGaps({ books, directory, institution, linked }: View, { type }: CreditTransfer, since: number): boolean {
+/** True if the bank has paid where no archive looks: in a netting group, or in a shard that is retired. */
+function hasGaps({ directory, institution, linked }: View, { type }: CreditTransfer): boolean {
   const hub = linked?.named(hubName)?.directory ?? directory;
-  const { formerHomes = [] } = hub.institutions.get(institution) ?? {};
-  return (
-    (books !== undefined && type.kind === "pacs.008") ||
-    formerHomes.some(({ name, leftAt }) => leftAt > since && hub.retiredShards.has(name))
-  );
+  const { hasNetted = false, formerHomes = [] } = hub.institutions.get(institution) ?? {};
+  return (hasNetted && type.kind === "pacs.008") || formerHomes.some(({ name }) => hub.retiredShards.has(name));
 }
 
 /** One id of the payment at this position. */
 type Asked = Question & { readonly at: number };
 
-/** Returns a verdict for each id on one chain. One that is not found counts as unused if the records reach `since`. */
-async function findSettled(scope: SearchScope, asked: readonly Asked[], since: number) {
+/** Returns a verdict for each id on one chain. One that is not found counts as unused only if the records are whole. */
+async function findSettled(scope: SearchScope, asked: readonly Asked[]) {
   const live = await wasSettled({ ...scope, archives: [] }, asked);
   if (!live || !scope.archives?.length) return live;
-  const verdicts = await askAboutForgotten(scope, asked, live, 0);
+  const verdicts = await askAboutForgotten(scope, asked, live);
   const unknown = verdicts && asked.find(({ uetr }, at) => uetr && verdicts[at] === "no-longer-known");
   if (!unknown) return verdicts;
   // An archive that began late or has dropped its oldest blocks will never know. One that is behind will.
   const isBehind = (await findById(scope, "sent", { uetr: unknown.uetr })) === undefined;
-  return isBehind ? undefined : askAboutForgotten(scope, asked, verdicts, since);
+  return isBehind ? undefined : verdicts;
 }
 
 /** Returns the verdicts with those that were `no-longer-known` asked again, as many at once as the archive takes. */
-async function askAboutForgotten(
-  scope: SearchScope,
-  asked: readonly Asked[],
-  known: readonly Verdict[],
-  since: number,
-) {
+async function askAboutForgotten(scope: SearchScope, asked: readonly Asked[], known: readonly Verdict[]) {
   const verdicts = [...known];
   const open = [...known.keys().filter((at) => known[at] === "no-longer-known")];
   for (let from = 0; from < open.length; from += MAX_ARCHIVE_LOOKUPS) {
     const some = open.slice(from, from + MAX_ARCHIVE_LOOKUPS);
     const answers = await wasSettled(
       scope,
-      some.map((at) => ({ ...asked[at]!, since })),
+      some.map((at) => asked[at]!),
     );
     if (answers === undefined) return undefined;
     for (const [i, at] of some.entries()) verdicts[at] = answers[i]!;

@@ -150,7 +150,7 @@ export class BankWriter implements WriterApi, MemberBank {
     // No request may see a registration without its fence.
     for (const group of groups) this.memberships.get(journalName(group))!.latest = group;
     const fence = newestWriters(groups).get(bic)?.fence;
-    this.fence = { token: tokenOf(fence), closesAt: fence?.closesAt ?? 0, reconciledUntil: this.reconciledUntil() };
+    this.fence = { token: tokenOf(fence), closesAt: fence?.closesAt ?? 0 };
     this.updatedAt = performance.now();
     await this.measure();
     if (performance.now() < this.prunedAt + PRUNE_INTERVAL_MS) return;
@@ -226,8 +226,13 @@ export class BankWriter implements WriterApi, MemberBank {
 
   async findFile({ messageId }: { messageId: string }) {
     const { tables } = this.options;
-    const [[file], rows] = await Promise.all([tables.files([messageId]), rowsOfFile(tables, messageId)]);
-    return this.whenFinal({ file, payments: rows.map(toNettedPayment), fence: this.fence });
+    const [[file], rows, skipped] = await Promise.all([
+      tables.files([messageId]),
+      rowsOfFile(tables, messageId),
+      tables.setting("skipped"),
+    ]);
+    const skippedAt = Number(skipped ?? 0) > this.retainedFrom() ? Number(skipped) : undefined;
+    return this.whenFinal({ file, payments: rows.map(toNettedPayment), fence: this.fence, skippedAt });
   }
 
   async findPayment({ uetr, reference = "" }: PaymentIds): Promise<NettedPayments> {

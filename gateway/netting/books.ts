@@ -98,9 +98,10 @@ async function claimIds(
 ): Promise<ClaimedFile | FileResult> {
   const { options, messageId } = attempt;
   if (attempt.transfer.type.kind !== "pacs.008") return { kind: "claimed", file, fencingToken: undefined };
-  const { fence, ...netted } = await writer.findFile({ messageId });
+  const netted = await writer.findFile({ messageId });
+  const { fence } = netted;
   if (netted.file) return (await followWriter(attempt, netted)) ?? declineUsedId(options.now(), messageId);
-  const skipped = fence.reconciledUntil ? await refuseSkipped(attempt, fence) : undefined;
+  const skipped = await refuseSkipped(attempt, netted);
   if (skipped) return skipped;
   const claim = { messageId, until: expiry + CLAIM_MARGIN_MS, token: fence.token };
   const verdicts = await checkIds(writer, file.kind === "checked" ? file.payments : [], claim);

@@ -259,6 +259,7 @@ export class Membership {
           throw new Error("the journal changed while it was rebuilt");
     } catch (error) {
       if (time > bank.horizon()) throw error;
+      await journal.owner.tables.noteSkipped(time);
       bank.log.warn({ group: this.latest.name, cycle }, "the netting writer skips a cycle that it cannot rebuild");
     }
   }

@@ -24,11 +24,11 @@ import { DUPLICATE_REASONS } from "./admission.ts";
 import { isIdUsed } from "./chain-reads.ts";
 import { toOutcomes, VOIDED } from "./report.ts";
 import {
+  type FoundFile,
   MAX_NETTED_FILE_PAYMENTS,
   type NettedPayments,
   type Offer,
   type WriterApi,
-  type WriterFence,
 } from "./writer-api.ts";
 
 const OUTSIDER: Finding = {
@@ -39,12 +39,12 @@ const OUTSIDER: Finding = {
 
 /** Returns the route of one attempt. `writerOf` takes a BIC. */
 export function createNettingRoute(group: string, writerOf: (bic: string) => WriterApi): Route {
-  let earlier: Awaited<ReturnType<WriterApi["findFile"]>>;
+  let earlier: FoundFile;
 
   return {
     async admit(attempt) {
       earlier = await writerOf(attempt.client.bic).findFile({ messageId: attempt.messageId });
-      const known = await (earlier.file ? followWriter(attempt, earlier) : refuseSkipped(attempt, earlier.fence));
+      const known = (await followWriter(attempt, earlier)) ?? (await refuseSkipped(attempt, earlier));
       if (known) return known;
       const finding = checkFile(attempt);
       if (finding) return { kind: "refused", findings: [finding] };
@@ -90,20 +90,25 @@ export async function followWriter(attempt: SubmissionAttempt, found: NettedPaym
   return earlier.kind === "free" || earlier.kind === "executed" ? undefined : resultOfEarlier(earlier, attempt);
 }
 
-const SKIPPED = forgotten(
-  "the netting writer may have lost this file's payments. If the auditor's records show them as unpaid, send the document with a new creation time",
-);
+const LOST = "the netting writer has lost payments of yours, and whether this file repeats one is no longer known";
 
-/** Answers a file, of either route, that is old enough to be in a cycle which the writer has skipped. */
+/**
+ * Answers a file, of either route, that may repeat a payment of a cycle which the writer has skipped. Their ids are lost,
+ * so that is any file until their duplicate window has passed, and afterwards one that is as old as they are.
+ */
 export async function refuseSkipped(
   attempt: SubmissionAttempt,
-  { reconciledUntil }: WriterFence,
+  { skippedAt }: FoundFile,
 ): Promise<FileResult | undefined> {
-  if (!reconciledUntil || (parseDateTime(attempt.transfer.group.creationTime ?? "") ?? 0) > reconciledUntil)
-    return undefined;
-  const earlier = await attempt.history.findEarlier(attempt);
-  if (earlier.kind === "executed") return undefined;
-  return earlier.kind === "free" ? SKIPPED : resultOfEarlier(earlier, attempt);
+  if (skippedAt === undefined) return undefined;
+  const { options, directory, history, transfer } = attempt;
+  const windowEnd = skippedAt + directory.duplicateWindow;
+  const isOld = (parseDateTime(transfer.group.creationTime ?? "") ?? 0) <= skippedAt;
+  if (options.now() >= windowEnd && !isOld) return undefined;
+  const earlier = await history.findEarlier(attempt);
+  if (earlier.kind !== "free" && earlier.kind !== "executed") return resultOfEarlier(earlier, attempt);
+  const from = new Date(windowEnd).toISOString();
+  return forgotten(`${LOST}. If you know that it does not, send it in a document that is created after ${from}`);
 }
 
 /** Answers a file whose id is used up, perhaps because the writer has just closed a copy of it. */

@@ -134,6 +134,12 @@ export class WriterTables {
     return (await this.one<{ value: string }>("SELECT value FROM settings WHERE name = ?", name))?.value;
   }
 
+  /** Records that payments of the bank are missing which settled up to this time, ms since the Unix epoch. */
+  async noteSkipped(time: number): Promise<void> {
+    const sql = "INSERT INTO settings VALUES ('skipped', ?) ON CONFLICT DO UPDATE SET value = excluded.value";
+    await this.database.run([`${sql} WHERE CAST(excluded.value AS INTEGER) > CAST(value AS INTEGER)`, `${time}`]);
+  }
+
   /** Takes the bank's keys. Call it before any payment is saved, and whenever they change. */
   async unlock(held: HeldSeeds, now: number): Promise<void> {
     const keys = unwrapSeeds(JSON.parse((await this.setting("seeds")) ?? "[]"), held, now);

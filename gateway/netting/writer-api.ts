@@ -77,8 +77,12 @@ export type IdVerdict = "settled" | "pending" | "not-settled";
 export interface WriterFence {
   readonly token: number;
   readonly closesAt: number;
-  /** The writer may lack payments that settled up to this time, ms since the Unix epoch. Absent or 0: it has all. */
-  readonly reconciledUntil?: number | undefined;
+}
+
+export interface FoundFile extends NettedPayments {
+  readonly fence: WriterFence;
+  /** The writer lacks payments of the bank that it should still have, and that settled up to this time. Absent: none. */
+  readonly skippedAt?: number | undefined;
 }
 
 /** Reserves the message id and the payment ids of an ordinary message or a refusal, which will carry this token. */
@@ -108,7 +112,7 @@ export interface WriterApi {
   accept(offer: FileOffer): Promise<NettedPayments | "other-file" | "outsider">;
   /** Returns whether a netted payment has these ids. With `claim`, durably reserves the free ones. */
   checkIds(request: { ids: readonly PaymentIds[]; claim?: Claim | undefined }): Promise<readonly IdVerdict[]>;
-  findFile(request: { messageId: string }): Promise<NettedPayments & { readonly fence: WriterFence }>;
+  findFile(request: { messageId: string }): Promise<FoundFile>;
   /** Finds one payment by its UETR, or else its second reference. Prefers one that was sent, and that pays. */
   findPayment(ids: PaymentIds): Promise<NettedPayments>;
   search(query: BooksQuery): Promise<readonly FoundNetted[]>;

@@ -163,7 +163,7 @@ const schema = z.strictObject({
         .datetime({ offset: true })
         .optional()
         .describe(
-          "The writer skips cycles up to this time that it cannot rebuild. Its banks then get 410 for an unknown pacs.008 that was created up to this time.",
+          "The writer skips cycles up to this time that it cannot rebuild. A bank that paid in such a cycle gets 410 for every new pacs.008 until the duplicate window after that cycle has passed.",
         ),
     })
     .refine((all) => (all.writerUrl === undefined) !== (all.port === undefined), "needs either `writerUrl` or `port`")

@@ -29,6 +29,7 @@ import { callerKey } from "../../validator/rpc/access/authorization.ts";
 import { createWatchers } from "../../validator/rpc/limits/streams.ts";
 import { createMetrics } from "../../validator/rpc/monitoring/metrics.ts";
 import { noTelemetry } from "../../validator/rpc/monitoring/payment-tracing.ts";
+import { routeNetting } from "../../validator/rpc/services/netting.ts";
 import { routeSettlement } from "../../validator/rpc/services/settlement.ts";
 import { listen, type Served } from "./validators.ts";
 
@@ -75,7 +76,7 @@ export function handlersOf(services: () => ValidatorServices): Upstream {
       handlers[localName] = handler;
     },
   };
-  routeSettlement(router as never, {
+  const options: Parameters<typeof routeSettlement>[1] = {
     services,
     calls: { unary: (handler) => handler, stream: (handler) => handler },
     metrics,
@@ -84,7 +85,9 @@ export function handlersOf(services: () => ValidatorServices): Upstream {
     readers: [],
     operators: [],
     gateways: [],
-  });
+  };
+  routeSettlement(router as never, options);
+  routeNetting(router as never, options);
   return handlers;
 }
 

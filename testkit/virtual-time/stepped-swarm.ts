@@ -103,13 +103,12 @@ export function isAwaited(message: Uint8Array, payload: Uint8Array): boolean {
 }
 
 interface Assumed {
-  all: SomeControls;
   byBank: ReadonlyMap<string, SomeControls>;
 }
 
-function withControls<Bank extends { bic?: string; policy?: string }>(bank: Bank, { all, byBank }: Assumed): Bank {
-  const assumed = { ...all, ...byBank.get(bank.bic ?? "") };
-  const policy = Object.keys(assumed).length > 0 && decodePolicy(bank.policy ?? "");
+function withControls<Bank extends { bic?: string; policy?: string }>(bank: Bank, { byBank }: Assumed): Bank {
+  const assumed = byBank.get(bank.bic ?? "");
+  const policy = assumed && decodePolicy(bank.policy ?? "");
   return policy ? { ...bank, policy: encodePolicy({ ...policy, controls: { ...policy.controls, ...assumed } }) } : bank;
 }
 
@@ -132,7 +131,7 @@ export class SteppedSwarm {
   readonly #proxies: Served[] = [];
   #holds = 0;
   /** A hub shares it with its shards. */
-  #assumed: Assumed = { all: {}, byBank: new Map() };
+  #assumed: Assumed = { byBank: new Map() };
 
   static async start(options: SteppedOptions = {}): Promise<SteppedSwarm> {
     const swarm = await SteppedSwarm.#serve(await SteppedValidator.start(genesisOf(options)), options);
@@ -237,11 +236,6 @@ export class SteppedSwarm {
   /** Returns the banks as the seats report them now. */
   institutions() {
     return this.validator.services.directory().institutions.map((bank) => withControls(bank, this.#assumed));
-  }
-
-  /** Like `permit`, for other controls of every bank. */
-  assume(controls: SomeControls): void {
-    this.#assumed.all = controls;
   }
 
   /** Adds a block with this decision alone. */

@@ -318,7 +318,7 @@ export const fields: readonly FieldRow[] = [
     fields: [
       "genesis.institutions[].{bic,name,lei,secondReference,zone,key,home,reachableParties}",
       "genesis.institutions[].access.{authorities[].{name,certificate},principals[].{name,roles,subjects,keys}}",
-      "genesis.institutions[].{approveEntries,approveReleases,allowUnknownOriginals,latePayments}",
+      "genesis.institutions[].{approveEntries,approveReleases,latePayments}",
       "genesis.accounts[].{institution,currency,name,iban,confirmInstant,queue,funding,balance,debitCap,perPaymentLimit,perDayLimit}",
       "genesis.controls.{delaySeconds,retentionDays,personalDataDays}",
       "genesis.delegate.{key,decides,limits[].{currency,payment,day}}",
@@ -437,7 +437,7 @@ export const fields: readonly FieldRow[] = [
   {
     of: swarm,
     fields: [`gateway.netting.{reconciledUntil,storage.${volume}}`],
-    can: "Stop netted payments, or let a writer that has lost its volume miss duplicates.",
+    can: "Stop netted payments, or make a writer that has lost its volume skip cycles, which stops its banks' customer payments for the duplicate window.",
   },
   {
     of: swarm,

@@ -214,6 +214,8 @@ export interface DirectoryInstitution extends Home {
   readonly secondReference?: string;
   /** The value before its last change, and that block's time, ms since the Unix epoch. */
   readonly formerReferences?: readonly { readonly name: string; readonly until: number }[];
+  /** Present once it has paid in a netting cycle. */
+  readonly hasNetted?: boolean;
   readonly suspended: boolean;
   /** Agents for which the institution sends and receives payments (`partySchema`). */
   readonly reachableParties: readonly string[];

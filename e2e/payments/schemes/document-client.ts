@@ -27,12 +27,7 @@ interface Bank {
 /** Each bank has 100 million in its main accounts in euros and dollars, and an empty account `reserve` in euros. */
 export async function startBanks(directory: string, banks: readonly Bank[]) {
   const genesis = {
-    institutions: banks.map(({ bic, reachableParties = [], allowUnknownOriginals }) => ({
-      bic,
-      name: bic,
-      reachableParties,
-      allowUnknownOriginals,
-    })),
+    institutions: banks.map(({ bic, reachableParties = [] }) => ({ bic, name: bic, reachableParties })),
     accounts: banks.flatMap(({ bic: institution }) => [
       { institution, currency: "EUR", name: "reserve", balance: "0.00" },
       ...["EUR", "USD"].map((currency) => ({ institution, currency, balance: "100000000.00", confirmInstant: true })),
@@ -43,7 +38,7 @@ export async function startBanks(directory: string, banks: readonly Bank[]) {
     schemeReleases: {
       payments: [{ scheme: "FedNow", release: "in euros", source: "a test", rules: { currencies: ["USD", "EUR"] } }],
     },
-    institutions: banks.map(({ reachableParties: _, allowUnknownOriginals: __, ...settings }) => settings),
+    institutions: banks.map(({ reachableParties: _, ...settings }) => settings),
   };
   const swarm = await startSwarm("quickstart", { genesis, gateway }, { directory });
   /** Every XML document that a bank got. */

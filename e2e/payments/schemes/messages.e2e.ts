@@ -26,14 +26,9 @@ let banks: Banks;
 
 beforeAll(async () => {
   banks = await startBanks(directory, [
-    ...[frankfurt, newYork, stockholm].map((bic) => ({ bic, allowUnknownOriginals: true })),
+    ...[frankfurt, newYork, stockholm].map((bic) => ({ bic })),
     { bic: payer, profile: "Fedwire", reachableParties: [`USABA/${ROUTING_NUMBERS.payer}`] },
-    {
-      bic: payee,
-      profile: "Fedwire",
-      allowUnknownOriginals: true,
-      reachableParties: [`USABA/${ROUTING_NUMBERS.payee}`],
-    },
+    { bic: payee, profile: "Fedwire", reachableParties: [`USABA/${ROUTING_NUMBERS.payee}`] },
     { bic: fedNow, profile: "FedNow", reachableParties: ["USABA/071000013"] },
     { bic: sepa, profile: "SCTInst" },
     { bic: target, profile: "T2" },
@@ -110,7 +105,7 @@ const covered = step(
 const returning = (id: string, amount: string, more = {}) =>
   sample("pacs.004", { "FIRST-RETURN": id, "RETURN-1": id, "250000.00": amount, ...more });
 
-const returned = step("a return is refused above its original, and says when it is paid without one", async () => {
+const returned = step("a return is refused above its original, and without one", async () => {
   await eachType();
   expect(await banks.send(stockholm, returning("ABOVE", "1000000.01"))).toBe("AM09");
   expect(await banks.send(stockholm, returning("DOLLARS", "1.00", { EUR: "USD" }))).toBe("AM09");
@@ -124,10 +119,8 @@ const returned = step("a return is refused above its original, and says when it 
   );
   for (const xml of [twice, `${twice}\n`])
     expect(await banks.post(stockholm, xml)).toMatch(/PART.*ACSC<\/TxSts>.*AM09/);
-  expect(await banks.post(stockholm, returning("OLD", "7.00", { [SAMPLE_UETR]: randomUUID() }))).toMatch(
-    /ACSC.*no original payment is known/,
-  );
-  await expectBalances(stockholm, [100_149_993, 0, 100e6]);
+  expect(await banks.send(stockholm, returning("OLD", "7.00", { [SAMPLE_UETR]: randomUUID() }))).toBe("AG09");
+  await expectBalances(stockholm, [100_150_000, 0, 100e6]);
 });
 
 scenario("pacs.028 reports on returns and recalls, which never answer for their original", async () => {
@@ -142,8 +135,8 @@ scenario("pacs.028 reports on returns and recalls, which never answer for their 
       at,
     );
   const uetr = `<OrgnlUETR>${SAMPLE_UETR}</OrgnlUETR>`;
-  const ofNothing = { "FIRST-RECALL": "NOTHING", "RECALL-1": "T-NOTHING", [SAMPLE_UETR]: randomUUID() };
-  expect(await banks.send(frankfurt, sample("camt.056", ofNothing))).toBe("RCVD");
+  const likeNoPayment = { "FIRST-RECALL": "NOTHING", "RECALL-1": "T-NOTHING" };
+  expect(await banks.send(frankfurt, sample("camt.056", likeNoPayment))).toBe("RCVD");
   expect(outcomeIn(await ask(stockholm, "ABOVE", "pacs.004.001.10", uetr, 0))).toBe("AM09");
   for (const at of [0, 1]) {
     expect(await ask(stockholm, "FIRST-RETURN", "pacs.004.001.10", uetr, at)).toMatch(
@@ -267,9 +260,7 @@ const fedwire = step("two banks with the Fedwire profile exchange each of its me
       two.replaceAll(SAMPLE_UETR, () => randomUUID()),
     ),
   ).toBe("ACSC");
-  expect(await banks.post(payee, fedwireSample("pacs.004", 14, { ...fresh(), "RETURN-1": "2" }))).toContain(
-    "no original",
-  );
+  expect(await banks.post(payee, fedwireSample("pacs.004", 14, { ...fresh(), "RETURN-1": "2" }))).toContain("AG09");
   expect(await banks.call(payee, `/payments/${SAMPLE_UETR}`)).toContain("ACSC");
 
   const scheduled = fresh();
@@ -281,7 +272,7 @@ const fedwire = step("two banks with the Fedwire profile exchange each of its me
     ),
   ).toBe("CNCL");
   await expectFeed(payee, "pacs.008 pacs.009 camt.056 pacs.008 pacs.008");
-  await expectFeed(payer, "camt.029 pacs.004 pacs.004");
+  await expectFeed(payer, "camt.029 pacs.004");
 });
 
 /** Returns the distinct headers and documents that these banks got, by the name of their message. */

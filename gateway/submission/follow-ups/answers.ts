@@ -11,7 +11,7 @@ import { lookUpAll } from "../../runtime/concurrent-lookups.ts";
 import { runCooperatively } from "../../runtime/fair-cpu-scheduler.ts";
 import { readEveryKind } from "../../search/follow-ups.ts";
 import type { KnownPayment } from "../../search/known-payment.ts";
-import { nameOfPayment, type Original, type Quote } from "../../search/originals.ts";
+import { nameOfPayment, type Original } from "../../search/originals.ts";
 import { casesOf, type FollowUpLists, isFinalAnswer } from "../../search/recall-case.ts";
 import type { SubmissionAttempt } from "../attempt.ts";
 import { type CheckedFile, refusePayments } from "../refuse-payments.ts";
@@ -65,7 +65,7 @@ export async function judgeAnswers(
   valid: CheckedFile,
   originals: Originals,
 ): Promise<CheckedFile | FileResult> {
-  const { client, directory, history, transfer } = attempt;
+  const { history, transfer } = attempt;
   const reached = Array.from(originals.values(), ({ found }) => found).filter(hasReached);
   const distinct = new Map(reached.map((one) => [nameOfPayment(one), one]));
   const lists = await lookUpAll([...distinct.values()], (one) => readEveryKind(history.view, one));
@@ -74,15 +74,10 @@ export async function judgeAnswers(
   const checkNumber = await createNumberCheck(attempt, valid);
   const answered = new Set<string>();
 
-  /** Either bank's control lets a recall through whose payment the swarm has never seen, and so its answer too. */
-  const allowsUnknown = ({ sender }: Quote) =>
-    client.permit().allowsUnknownOriginals ||
-    directory.institutions.get(sender)?.policy?.controls.allowUnknownOriginals;
-
   function judge(notice: Payment): Finding | Payment {
-    const { quote, found } = originals.get(notice.index)!;
+    const { found } = originals.get(notice.index)!;
     const { status } = notice.transaction;
-    if (found === "forgotten" || (found === "none" && allowsUnknown(quote))) return { ...notice, note: UNCHECKED };
+    if (found === "forgotten") return { ...notice, note: UNCHECKED };
     if (typeof found === "string") return FAULTS[found];
     // Another reason would tell the receiver of a payment that waits, and so that its sender is short of funds.
     if (!hasReached(found)) return FAULTS.none;

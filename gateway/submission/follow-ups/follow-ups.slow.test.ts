@@ -41,9 +41,8 @@ const [payer, , third, payee] = BANKS;
 const first = { uetr: uetrAt(1) };
 
 let now = morning;
-/** Starts a new gateway. `bank`: settings of each institution, and one of its controls. */
-function startGateway(more = {}, { allowUnknownOriginals = false, ...bank }: Record<string, unknown> = {}) {
-  it.swarm.assume({ allowUnknownOriginals: allowUnknownOriginals === true });
+/** Starts a new gateway. `bank`: settings of each institution. */
+function startGateway(more = {}, bank: Record<string, unknown> = {}) {
   const institutions = BANKS.map((bic) => ({ bic, keyFile: join(it.folder, bic), ...bank }));
   return it.restart({ institutions, ...more }, undefined, () => now);
 }
@@ -104,10 +103,13 @@ async function ageSixDays(inBetween?: () => Promise<unknown>) {
 
 describe("a return", () => {
   test("is answered with its outcome, whether or not its original is found", async () => {
-    await begin({ allowUnknownOriginals: true });
-    for (const original of [first, { uetr: uetrAt(9) }]) {
+    await begin();
+    for (const [original, outcome] of [
+      [first, "ACSC"],
+      [{ uetr: uetrAt(9) }, "AG09"],
+    ] as const) {
       const document = writeReturn({ ...original, amount: "1.00" }, { time: now });
-      expect(await statusesIn(await it.post(document, { "x-institution": payee }))).toBe("ACSC");
+      expect(await statusesIn(await it.post(document, { "x-institution": payee }))).toBe(outcome);
     }
   });
 
@@ -218,9 +220,10 @@ describe("a return", () => {
     expect(await sendBack(one)).toBe("ACSC");
   });
 
-  test("without an original is paid only for a bank that has opted in, which lifts no other rule", async () => {
-    await begin({ allowUnknownOriginals: true });
-    expect(await sendBack({ uetr: uetrAt(9), amount: "50.00" })).toBe("ACSC");
+  test("is paid only with an original, up to its amount, and to its sender", async () => {
+    await begin();
+    for (const returnId of ["R-1", "R-2"])
+      expect(await sendBack({ uetr: uetrAt(9), returnId, amount: "50.00" })).toBe("AG09");
     expect(await sendBack({ ...first, amount: "1000.01" })).toBe("AM09");
     expect(await sendBack({ ...first, amount: "1.00" }, { to: third })).toBe("AGNT");
   });
@@ -331,15 +334,13 @@ describe("days later, a return", () => {
     expect(await sendBack(["100.01", "100.00"].map((amount) => ({ ...old, amount })))).toBe("AM09 ACSC");
   });
 
-  test("is limited by a known original whose earlier returns may be forgotten", async () => {
+  test("is refused for a known original whose earlier returns may be forgotten", async () => {
     await begin();
     await pay([{ uetr: uetrAt(2), amount: "100.00" }], "FILE-2");
     it.swarm.validator.forgetUpTo({ height: 0, time: now });
     now += 2 * DAY;
     await it.settle(now);
     expect(await sendBack({ uetr: uetrAt(2), amount: "1.00" })).toBe("AG09");
-    await startGateway({}, { allowUnknownOriginals: true });
-    expect(await sendBack(["900.00", "100.00"].map((amount) => ({ uetr: uetrAt(2), amount })))).toBe("AM09 ACSC");
   });
 
   test("is refused once nothing keeps its original", async () => {

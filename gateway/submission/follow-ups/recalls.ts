@@ -193,7 +193,7 @@ export async function judgeRecalls(
   valid: CheckedFile,
   originals: Originals,
 ): Promise<CheckedFile | FileResult> {
-  const { options, client, messageId } = attempt;
+  const { options, messageId } = attempt;
   const named = valid.payments.map(({ index }) => originals.get(index)!);
   if (named.some(({ found }) => typeof found === "object" && found.code === UNDER_REVIEW))
     return declineFile(options.now(), messageId, UNDER_REVIEW_DECLINE);
@@ -218,8 +218,7 @@ export async function judgeRecalls(
   function judge(payment: Payment, at: number): Finding | Payment {
     const original = states[at]!;
     if (original === "contradictory") return CONTRADICTION;
-    if (original === "several" || (original === "none" && !client.permit().allowsUnknownOriginals))
-      return RESOLVED[original];
+    if (original === "several" || original === "none") return RESOLVED[original];
     // The other bank may know what is no longer known here.
     if (typeof original === "string") return payment.creditorAccount === UNROUTED ? NO_ASSIGNEE : payment;
     if (!("record" in original)) return original;

@@ -27,8 +27,6 @@ import {
   tieTo,
 } from "./traced-file.ts";
 
-const UNCHECKED = "no original payment is known here, so the amount was not compared";
-const NOT_ADDED_UP = "earlier returns of this payment are no longer known, so they were not added up";
 const AMOUNT = "RtrdIntrBkSttlmAmt";
 
 const noOriginal = (message: string): Finding => ({ code: "AG09", element: "OrgnlUETR", message });
@@ -112,14 +110,9 @@ export async function judgeReturns(
   let repeatsPending: number | undefined;
   function judge(payment: Payment): Finding | Payment {
     const original = traced!.get(payment.index)!;
-    if (typeof original === "string") {
-      const mayGoUnchecked =
-        client.permit().allowsUnknownOriginals && (original === "none" || original === "forgotten");
-      return mayGoUnchecked ? { ...payment, note: UNCHECKED } : FAULTS[original];
-    }
-    const known = followUps!.get(nameOfPayment(original))!;
-    if (known === "forgotten" && !client.permit().allowsUnknownOriginals) return RETURNS_FORGOTTEN;
-    const before = known === "forgotten" ? [] : known;
+    if (typeof original === "string") return FAULTS[original];
+    const before = followUps!.get(nameOfPayment(original))!;
+    if (before === "forgotten") return RETURNS_FORGOTTEN;
     const earlier: Earlier[] = counted.get(nameOfPayment(original)) ?? before.filter(isPaidOrPending);
     counted.set(nameOfPayment(original), earlier);
     const record = { uetr: uuidToBytes(payment.uetr), amount: Number(payment.amount), currency: payment.currency };
@@ -128,7 +121,6 @@ export async function judgeReturns(
     const finding = findingOf(verdict, original.record.currency) ?? checkNumber(original, before.length);
     if (finding) return finding;
     earlier.push({ record });
-    if (known === "forgotten") return { ...tieTo(payment, original, "return"), note: NOT_ADDED_UP };
     return tieTo(payment, original, "return", before.length);
   }
   const verdicts = valid.payments.map(judge);

@@ -29,7 +29,6 @@ const full = withEdits(
         home: "p1",
         approveEntries: true,
         approveReleases: true,
-        allowUnknownOriginals: true,
         latePayments: "next-day",
         key,
         access: {

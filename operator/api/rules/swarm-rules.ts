@@ -88,7 +88,7 @@ function celEntries(genesis: string): readonly string[] {
   const entry = (of: string, ...optional: readonly (readonly [field: string, absent: string])[]) =>
     optional.map(([field, absent]) => `has(${of}.${field}) ? ${of}.${field} : '${absent}'`).join(", ");
   const flag = (field: string) => `has(a.${field}) && a.${field} ? 'on' : ''`;
-  const controls = ["approveEntries", "approveReleases", "allowUnknownOriginals"].map(
+  const controls = ["approveEntries", "approveReleases"].map(
     (field) => `has(i.${field}) ? (i.${field} ? 'on' : 'off') : ''`,
   );
   const money = Object.entries({ balance: "0", ...mapAmounts(() => "0"), ...mapLimits(() => "") });

@@ -64,10 +64,6 @@ const institutionSchema = z.strictObject({
   approveReleases: z.boolean().optional().meta({
     description: "First value of the control: the release of a sanctions hold needs two officers.",
   }),
-  allowUnknownOriginals: z.boolean().optional().meta({
-    description:
-      "First value of the control: gateways pay the institution's returns, and forward its recalls, also if they find no original payment, as for payments made before it joined. Nothing then limits their amounts.",
-  }),
   latePayments: z.enum(latePaymentChoices).optional().meta({
     description:
       "First value of the control: whether a payment that misses the business day that it names is rejected, or settles on the next one. Default: `reject`.",

@@ -9,6 +9,7 @@ import { newestWriters, nextFence } from "../../netting/fence.ts";
 import { fenced, renewed, retireMember } from "../../netting/generations.ts";
 import {
   debitOf,
+  fieldFromHex,
   type GroupTerms,
   lastCycle,
   maxGroups,
@@ -68,7 +69,16 @@ export function applyNettingAction(action: NettingAction, context: Context): Act
       if (debit > 0) countOn(accounts.columns, account, dayOf(time, state.calendars[next.currency]), debit);
       accounts.touch(account);
     }
-  return grant({ ...state, netting: state.netting?.map((group) => (group.name === next.name ? next : group)) });
+  const netting = state.netting?.map((group) => (group.name === next.name ? next : group));
+  return grant({ ...state, institutions: withPayersNoted(state, next), netting });
+}
+
+/** Returns the same array unless a member has paid for the first time, since its readers cache what they derive. */
+function withPayersNoted({ institutions }: ChainState, { members }: NettingGroup): ChainState["institutions"] {
+  const payers = new Set(members.filter(({ head }) => fieldFromHex(head) !== 0n).map(({ bic }) => bic));
+  const isNew = ({ bic, hasNetted }: (typeof institutions)[number]) => !hasNetted && payers.has(bic);
+  if (!institutions.some(isNew)) return institutions;
+  return institutions.map((bank) => (isNew(bank) ? { ...bank, hasNetted: true } : bank));
 }
 
 /** A proof takes 15 ms to refuse, so an agent could otherwise stall validators. Local, and no part of the state. */

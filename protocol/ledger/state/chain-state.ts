@@ -49,6 +49,8 @@ export interface InstitutionState extends Home {
   readonly delegatedAt?: number | undefined;
   /** Present if the previous key named `key`, and not the governance set. */
   readonly selfRotated?: true | undefined;
+  /** Present once it has paid in a netting cycle. No archive has those payments, so this outlasts the group. */
+  readonly hasNetted?: true | undefined;
   /** Earliest time of a block that grants the institution's next request, ms. */
   readonly notBefore?: number | undefined;
   /** Absent if it has never been suspended, and no key of it revoked. */

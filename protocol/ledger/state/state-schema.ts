@@ -133,6 +133,7 @@ export const institutionStateSchema = z.strictObject({
   delegate: delegateSchema.optional(),
   delegatedAt: count.optional(),
   selfRotated: z.literal(true).optional(),
+  hasNetted: z.literal(true).optional(),
   notBefore: count.optional(),
   stoppedAt: stopsSchema.optional(),
   ...homeSchema.shape,

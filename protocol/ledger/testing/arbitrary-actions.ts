@@ -73,7 +73,6 @@ const eachControl: Record<ControlName, fc.Arbitrary<unknown>> = {
   screening: orNull(fc.record({ urls, instant: flag })),
   webhooks: urls,
   headerSigners: orNull(upTo(8, (i) => keyOf(`signer ${i}`))),
-  allowUnknownOriginals: fc.boolean(),
   latePayments: one("reject", "next-day"),
   retentionDays: days,
   lock,

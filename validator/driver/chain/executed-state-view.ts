@@ -77,6 +77,7 @@ export function createChainView(
         ...(institution.lei && { lei: institution.lei }),
         ...(institution.secondReference && { secondReference: institution.secondReference }),
         ...(institution.formerReferences && { formerReferences: institution.formerReferences }),
+        ...(institution.hasNetted && { hasNetted: true }),
         ...(institution.home && { home: institution.home }),
         ...(institution.moves && { moves: institution.moves, formerHomes: institution.formerHomes }),
         suspended,

@@ -197,7 +197,6 @@ const pairs: readonly (readonly [SomeControls, SomeControls])[] = [
   [{ webhooks: [] }, { webhooks: ["https://hook.example/"] }],
   [{ headerSigners: [hex(1)] }, { headerSigners: null }],
   [{ headerSigners: [hex(1)] }, { headerSigners: [hex(1), hex(2)] }],
-  [{ allowUnknownOriginals: false }, { allowUnknownOriginals: true }],
   [{ retentionDays: 3_653 }, { retentionDays: 1 }],
   [{ lock: { mode: "Compliance", days: 10 } }, { lock: null }],
   [{ lock: { mode: "Compliance", days: 10 } }, { lock: { mode: "Compliance", days: 9 } }],

@@ -48,8 +48,6 @@ const fields = {
   webhooks: listOf(bankUrl, 8),
   /** Hashes of the certificates (DER) that may sign the headers of its documents. null: they need no signature. */
   headerSigners: listOf(fingerprint, 8).min(1).nullable(),
-  /** Whether gateways may pay its returns without finding their originals. */
-  allowUnknownOriginals: z.boolean(),
   /** What becomes of a payment that misses the business day that it names. */
   latePayments: z.enum(latePaymentChoices),
   /** How long archives keep blocks. They are shared, so the longest time of any bank counts. */
@@ -117,7 +115,6 @@ const rules: { readonly [Name in ControlName]: Rule<Controls[Name]> } = {
   },
   webhooks: { initial: [], weakens: adds },
   headerSigners: { initial: null, weakens: unlessNone(adds) },
-  allowUnknownOriginals: { initial: false, weakens: (from, to) => to && !from },
   // Whoever can send a late payment could as well give it the next date.
   latePayments: { initial: "reject", weakens: () => false },
   retentionDays: { initial: 3_653, weakens: lowers, isGoverned: true },

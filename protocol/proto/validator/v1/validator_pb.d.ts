@@ -2535,6 +2535,13 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
    * @generated from field: uint64 policy_revision = 15;
    */
   policyRevision: bigint;
+
+  /**
+   * Whether it has ever paid in a netting cycle, so that blocks do not show all its payments.
+   *
+   * @generated from field: bool has_netted = 16;
+   */
+  hasNetted: boolean;
 };
 
 /**

@@ -7,6 +7,7 @@ import { startPodInBank } from "../../../testkit/servers/pod-in-bank.ts";
 import { startProxy } from "../../../testkit/servers/proxy.ts";
 import { issueCertificate, makeAuthority } from "../../testing/certificates.ts";
 import { findFreePort, listenLocally } from "../../testing/free-port.ts";
+import { startPromptProxy } from "../../testing/prompt-proxy.ts";
 import { temporaryFolder } from "../../testing/temporary-folder.ts";
 import { createOutgoingAgent } from "./agent.ts";
 import { readRoute } from "./settings.ts";
@@ -79,6 +80,16 @@ test("a proxy may have a certificate of the private authority itself", async () 
   apply({ proxy: { ...settings.proxy, url: secure.url } });
   await get(url);
   expect(secure.tunnels).toEqual(["in.bank.example:443"]);
+});
+
+test("a server behind the proxy may answer the greeting of TLS before the request has its socket", async () => {
+  const authority = await makeAuthority();
+  const { url, outrun } = await startPromptProxy(await issueCertificate(authority, "CN=in", "in.bank.example"));
+  const route = () => ({ authorities: [authority.cert], proxy: { url, noProxy: [] } });
+  const agent = createOutgoingAgent("https:", { route, keepAlive: false });
+  outrun(agent);
+  const [response] = await once(request("https://in.bank.example", { agent }).end(), "response");
+  expect(await text(response as IncomingMessage)).toBe("answered");
 });
 
 test.each(["localhost", "minio", "otel.monitoring.svc", "a.b.svc.cluster.local.", "a.direct.example", "10.1.2.3"])(

@@ -11,6 +11,7 @@ import { connect as connectTcp, isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { type ConnectionOptions, connect as connectTls, createSecureContext, type SecureContext } from "node:tls";
 import { hostOf, isExemptFromProxy, type Target } from "../no-proxy.ts";
+import { asConnecting } from "../tunneled-socket.ts";
 import { type Route, readRoute } from "./settings.ts";
 import { explainUnknownAuthority, trustedAuthorities } from "./trust.ts";
 
@@ -65,7 +66,7 @@ export function createOutgoingAgent(protocol: string, options: OutgoingAgentOpti
     const { proxy } = route;
     if (!proxy || goesDirect(target, proxy.noProxy))
       return isSecure ? secure({}) : connectTcp({ ...request, ...target });
-    return openTunnel(target, proxy, route).then((socket) => (isSecure ? secure({ socket }) : socket));
+    return openTunnel(target, proxy, route).then((socket) => (isSecure ? asConnecting(secure({ socket })) : socket));
   }
 
   agent.createConnection = (request, done) => {

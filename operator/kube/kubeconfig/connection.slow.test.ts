@@ -1,7 +1,7 @@
 /** What we change in the library's connections. e2e/kubernetes/plugin/kubeconfigs.ts compares the rest with kubectl. */
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
-import { createServer as createHttpServer } from "node:http";
+import { type Agent, createServer as createHttpServer } from "node:http";
 import { createServer, get } from "node:https";
 import { connect, createServer as createTcpServer } from "node:net";
 import { join } from "node:path";
@@ -11,15 +11,21 @@ import type { TLSSocket } from "node:tls";
 import { inspect } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { listenLocally } from "../../../lib/testing/free-port.ts";
+import { startPromptProxy } from "../../../lib/testing/prompt-proxy.ts";
 import { temporaryFolder } from "../../../lib/testing/temporary-folder.ts";
 import { createPlaneAuthority, issueClient, issueServer } from "../../../testkit/control-plane/certificates.ts";
 import type { JsonRecord } from "../object-types-and-accessors.ts";
 import { openConnection } from "./connection.ts";
 
-function connectTo(server: string, cluster: JsonRecord, user: JsonRecord, proxy?: URL) {
+function open(server: string, cluster: JsonRecord, user: JsonRecord, proxy?: URL) {
   const selection = { names: { context: "", cluster: "", user: "" }, files: [], namespace: "", cluster, user };
   const connection = openConnection(new URL(server), selection, proxy);
   onTestFinished(connection.close);
+  return connection;
+}
+
+function connectTo(server: string, cluster: JsonRecord, user: JsonRecord, proxy?: URL) {
+  const connection = open(server, cluster, user, proxy);
   return async () => text((await once(get(server, await connection.options()), "response"))[0]);
 }
 
@@ -99,6 +105,17 @@ test("a proxy's address is not sent as its name, which TLS forbids", async () =>
   const { namesAskedFor, connectAs } = await startBehindProxy();
   expect(await connectAs({})()).toBe("ok");
   expect(namesAskedFor).toEqual([false]);
+});
+
+test("a server behind a proxy may answer the greeting of TLS before the request has its socket", async () => {
+  const authority = await createPlaneAuthority();
+  const { certificate: cert, key } = await issueServer(authority, "api", [], ["127.0.0.1"]);
+  const { url, outrun } = await startPromptProxy({ cert, key });
+  const server = "https://127.0.0.1:6443";
+  const cluster = { "certificate-authority-data": btoa(authority.certificate) };
+  const options = await open(server, cluster, {}, new URL(url)).options();
+  outrun(options.agent as Agent);
+  expect(await text((await once(get(server, options), "response"))[0])).toBe("answered");
 });
 
 test.each(["http", "socks5"])("a failure of a proxy for %s names the proxy, but not its password", async (scheme) => {

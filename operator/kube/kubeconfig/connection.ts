@@ -9,6 +9,7 @@ import type { Duplex } from "node:stream";
 import { checkServerIdentity, createSecureContext, getCACertificates, type PeerCertificate } from "node:tls";
 import type { KubeConfig, User } from "@kubernetes/client-node";
 import { hostOf } from "../../../lib/net/no-proxy.ts";
+import { asConnecting } from "../../../lib/net/tunneled-socket.ts";
 import { loadFromLibrary } from "../client-library.ts";
 import { type JsonRecord, textAt } from "../object-types-and-accessors.ts";
 import { isTrue } from "./files.ts";
@@ -110,7 +111,8 @@ function adjustTunnels(agent: LibraryAgent, server: URL, proxy: URL, trust: Requ
     createSecureContext({ cert: options.cert, key: options.key });
     createSocket.call(agent, request, options, (error, socket) => {
       // The agent's error would read like the API server's own, and that of SOCKS carries the password.
-      done(error && new Error(`the proxy ${proxy.host} opens no tunnel: ${error.message || error.code}`), socket);
+      if (error) done(new Error(`the proxy ${proxy.host} opens no tunnel: ${error.message || error.code}`));
+      else done(null, socket && asConnecting(socket));
     });
   };
 }

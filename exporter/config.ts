@@ -3,6 +3,7 @@
 import { z } from "zod";
 import type { Program } from "../lib/service/config.ts";
 import { host, path, port, tlsFiles, url } from "../lib/service/config-fields.ts";
+import { reloadedFields } from "../lib/service/reloaded-fields.ts";
 import { shardNameSchema } from "../protocol/ledger/state/links/peer.ts";
 import { maxIdentities } from "../protocol/ledger/state/membership/seat-limits.ts";
 import { exportedChainOf } from "./chain.ts";
@@ -75,7 +76,8 @@ export type PostgresConfig = z.output<typeof postgresSchema>;
 export const exporterProgram: Program<ExporterConfig> = {
   name: "exporter",
   summary:
-    "Writes the chain's bookings to one of PostgreSQL, Kafka and Fabric, each exactly once, or relays the packets of a link. Changes to its file apply without a restart, except to `name`, `listen` and whether it relays.",
+    "Writes the chain's bookings to one of PostgreSQL, Kafka and Fabric, each exactly once, or relays the packets of a link.",
+  reloaded: reloadedFields.exporter satisfies readonly (keyof ExporterConfig)[],
   schema: exporterSchema,
   check(config) {
     if (!config.link) exportedChainOf(config);

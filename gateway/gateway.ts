@@ -9,6 +9,7 @@ import { sleep } from "../lib/async/sleep.ts";
 import { claimDirectory } from "../lib/fs/data-format-version.ts";
 import { createKeyring } from "../lib/keys/keyring.ts";
 import { ExitError, exitCodes, UsageError } from "../lib/service/exit.ts";
+import type { ReloadedField } from "../lib/service/reloaded-fields.ts";
 import type { Spans } from "../lib/tracing/exporter.ts";
 import type { SecondReference } from "../protocol/ledger/state/institutions/second-reference.ts";
 import { hubName } from "../protocol/ledger/state/links/peer.ts";
@@ -58,9 +59,7 @@ import { createTracing } from "./tracing/tracing.ts";
 /** The hub's context, and the life of all chains. */
 export interface Gateway extends GatewayContext {
   /** Applies a changed configuration: each chain's validators and archives, the shards, and the banks' addresses. */
-  readonly useValidators: (
-    config: ValidatorList & Partial<Pick<GatewayConfig, "archives" | "shards" | "elsewhere" | "bankEndpoints">>,
-  ) => void;
+  readonly useValidators: (config: ValidatorList & Partial<Pick<GatewayConfig, ReloadedField<"gateway">>>) => void;
   /**
    * Resolves when the validators of the hub are on a different chain than before, after a restore. The gateway then stops
    * serving: it must be closed, and opened again.

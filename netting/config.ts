@@ -3,6 +3,7 @@ import { z } from "zod";
 import { validatorListFields } from "../client/validator-pool.ts";
 import type { Program } from "../lib/service/config.ts";
 import { host, path, port, tlsFiles } from "../lib/service/config-fields.ts";
+import { reloadedFields } from "../lib/service/reloaded-fields.ts";
 import { groupSchema } from "../protocol/netting/group.ts";
 
 export const agentSchema = z.strictObject({
@@ -42,7 +43,7 @@ export type AgentSettings = z.input<typeof agentSchema>;
 
 export const agentProgram: Program<AgentConfig> = {
   name: "netting",
-  summary:
-    "Runs the agent of a netting group. SIGUSR2 starts a cycle at once. Changes to `validators` apply without a restart.",
+  summary: "Runs the agent of a netting group. SIGUSR2 starts a cycle at once.",
+  reloaded: reloadedFields.netting satisfies readonly (keyof AgentConfig)[],
   schema: agentSchema,
 };

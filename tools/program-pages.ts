@@ -9,7 +9,7 @@ import { metricTable as gatewayMetrics } from "../gateway/runtime/metrics.ts";
 import type { Program } from "../lib/service/config.ts";
 import { deadlineMetric } from "../lib/service/deadlines.ts";
 import { exitCodes } from "../lib/service/exit.ts";
-import { commonEnvironment, configFields, usageLine } from "../lib/service/help.ts";
+import { commonEnvironment, configFields, summaryOf, usageLine } from "../lib/service/help.ts";
 import { describeLabels, type MetricDefinition } from "../lib/service/metrics.ts";
 import { agentProgram } from "../netting/config.ts";
 import { metricTable as agentMetrics } from "../netting/metrics-table.ts";
@@ -52,7 +52,7 @@ function programSection([title, program]: [string, Program<unknown>]): string {
     return [`\`${name}\``, type, shown, help];
   });
   return [
-    `## ${title}\n\`${usageLine(program)}\`\n\n${program.summary}\n`,
+    `## ${title}\n\`${usageLine(program)}\`\n\n${summaryOf(program)}\n`,
     meaningsTable("command", program.commands),
     table(["field", "type", "default", "meaning"], fields),
     meaningsTable("variable", program.environment),

@@ -4,6 +4,7 @@ import { z } from "zod";
 import { siteTrustSchema } from "../../lib/net/site-tls.ts";
 import type { Program } from "../../lib/service/config.ts";
 import { host, logging, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
+import { reloadedFields } from "../../lib/service/reloaded-fields.ts";
 import { followedChainOf } from "../../protocol/crypto/followed-chain.ts";
 import { maxIdentities } from "../../protocol/ledger/state/membership/seat-limits.ts";
 import { destinationSchema } from "../stores/destination.ts";
@@ -104,8 +105,8 @@ export const isWritten = ({ writes }: Pick<ArchiverConfig, "writes">, index: num
 
 export const archiverProgram: Program<ArchiverConfig> = {
   name: "archiver",
-  summary:
-    "Writes settled blocks, private payloads and audit trails to an object store, and serves them. Changes to its file apply in the next round, except to stores, zone and ports.",
+  summary: "Writes settled blocks, private payloads and audit trails to an object store, and serves them.",
+  reloaded: reloadedFields.archiver satisfies readonly (keyof ArchiverConfig)[],
   commands: {
     "": "Archive and serve.",
     reindex:

@@ -5,6 +5,7 @@ import { checkRoomForShards } from "../../client/shard-room.ts";
 import { validatorListFields } from "../../client/validator-pool.ts";
 import { type Program, parseConfig } from "../../lib/service/config.ts";
 import { host, logging, path, port, tlsFiles, url } from "../../lib/service/config-fields.ts";
+import { reloadedFields } from "../../lib/service/reloaded-fields.ts";
 import { bankSettings } from "../../protocol/bank-settings.ts";
 import { shardNameSchema } from "../../protocol/ledger/state/links/peer.ts";
 import { maxLinks } from "../../protocol/ledger/state/links/state.ts";
@@ -261,8 +262,8 @@ function validateAcrossFields(config: GatewayConfig): string[] {
 
 export const gatewayProgram: Program<GatewayConfig> = {
   name: "gateway",
-  summary:
-    "Takes banks' ISO 20022 documents to the validators, and reports their outcomes. Changes to `validators`, `archives`, `shards`, `elsewhere` and `bankEndpoints` apply without a restart.",
+  summary: "Takes banks' ISO 20022 documents to the validators, and reports their outcomes.",
+  reloaded: reloadedFields.gateway satisfies readonly (keyof GatewayConfig)[],
   schema,
   check: validateAcrossFields,
   environment: {

@@ -12,6 +12,8 @@ export interface Program<Config> {
   readonly schema: z.ZodType<Config>;
   /** Returns the faults that the schema cannot express, each beginning with its field, or throws one. */
   check?(config: Config): readonly string[];
+  /** Its row of `reloadedFields`. */
+  readonly reloaded?: readonly string[];
   /** Meanings by name. A command must be given unless one has the name "". */
   readonly commands?: Readonly<Record<string, string>>;
   /** Meanings of the program's own environment variables. */

@@ -62,6 +62,13 @@ export function usageLine({ name, commands }: Program<unknown>): string {
   return `${name} ${"" in commands ? "[COMMAND]" : "COMMAND"} --config FILE`;
 }
 
+/** Says what the program does, and which changes to its file it follows. */
+export function summaryOf({ summary, reloaded }: Program<unknown>): string {
+  if (!reloaded) return summary;
+  const fields = reloaded.map((field) => `\`${field}\``).join(", ");
+  return `${summary} Restart it after a change to its file, except to these fields: ${fields}.`;
+}
+
 function section(title: string, meanings: Readonly<Record<string, string>> = {}): string {
   const rows = Object.entries(meanings).map(([name, meaning]) => `  ${name || "(none)"}  ${meaning}\n`);
   return rows.length === 0 ? "" : `\n${title}:\n${rows.join("")}`;
@@ -74,7 +81,7 @@ export function exitCodesHelp(own: readonly Exit[] = []): string {
 
 export function helpText(program: Program<unknown>): string {
   return [
-    `Usage: ${usageLine(program)}\n\n${program.summary}\n`,
+    `Usage: ${usageLine(program)}\n\n${summaryOf(program)}\n`,
     section("Commands", program.commands),
     "\nFILE contains a JSON object with these fields:\n",
     ...configFields(program).map(

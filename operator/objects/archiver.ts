@@ -1,6 +1,5 @@
 /** Builds the archivers' objects: a Deployment for each destination of the swarm, and of each residency zone. */
 
-import { createHash } from "node:crypto";
 import { defaultRequests } from "../api/capacity.ts";
 import { type Bucket, bucketNamed } from "../api/spec/object-stores.ts";
 import { checkpointDestination, type Destination, resolveDestination } from "../api/spec/storage.ts";
@@ -27,7 +26,6 @@ import {
   archiverSubjects,
   archiveSubject,
   archiveTlsSecret,
-  configAnnotation,
   operatorSubject,
   swarmLabels,
   wrappingKeySecret,
@@ -39,7 +37,7 @@ import type { Platform } from "./platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv, nodeSelectorOf } from "./pod.ts";
 import { remoteSeats, type SiteDirectory, trustBySite } from "./seat-endpoints.ts";
 import { clientSubjects } from "./validator-list.ts";
-import { buildDeployment, type Workload } from "./workload.ts";
+import { buildDeployment, type ControlledWorkload, type Workload } from "./workload.ts";
 
 type ArchiveSpec = NonNullable<ValidatorSwarmSpec["archive"]>;
 
@@ -221,8 +219,8 @@ export function archiverObjects(
 const trailBucketOf = (spec: ValidatorSwarmSpec, instance: Instance) =>
   instance.name === "" && !isSecond(instance) ? checkpointDestination(spec)?.s3 : undefined;
 
-/** The settings that an archiver reads only at its start. */
-function startupConfig({ swarm, spec }: ArchiverInput, instance: Instance, platform: Platform) {
+/** Says where an archiver listens, whom it admits, and where it stores what. */
+function instanceConfig({ swarm, spec }: ArchiverInput, instance: Instance, platform: Platform) {
   const { name, namespace = "" } = swarm.metadata;
   const destination = destinationConfig(instance.destination, "data");
   const trails = trailBucketOf(spec, instance);
@@ -272,7 +270,7 @@ function configOf(input: ArchiverInput, instance: Instance, platform: Platform) 
   const { name, namespace = "" } = swarm.metadata;
   const { intervalSeconds, auditGigabytes } = input.archive;
   return {
-    ...startupConfig(input, instance, platform),
+    ...instanceConfig(input, instance, platform),
     zones: zonesToArchive(spec).filter((zone) => regionsOf(spec, zone).length > 0),
     validators: identities.map((identity) => ({
       identity,
@@ -351,21 +349,21 @@ function outgoingUseOf(spec: ValidatorSwarmSpec, instance: Instance): OutgoingUs
 function archiverDeployment(input: ArchiverInput, instance: Instance, platform: Platform): KubeObject {
   const { swarm, spec } = input;
   const { name } = swarm.metadata;
-  const startup = startupConfig(input, instance, platform);
-  const workload: Workload = {
+  const config = configOf(input, instance, platform);
+  const workload: ControlledWorkload = {
     swarm,
     component: "archiver",
     name: nameOf(swarm, instance),
     labels: { [archiverLabel]: hostnameOf(instance) },
-    annotations: { [configAnnotation]: createHash("sha256").update(JSON.stringify(startup)).digest("hex") },
+    config,
     ...placedTemplate(input, instance),
     access: spec,
     container: {
       image: spec.image ?? platform.image,
       args: ["--config", `${mountPath("config")}/config.json`],
       ports: [
-        { name: "rpc", containerPort: startup.listen.port },
-        { name: "health", containerPort: startup.healthPort },
+        { name: "rpc", containerPort: config.listen.port },
+        { name: "health", containerPort: config.healthPort },
       ],
       env: [...allocatorEnv, ...keyExchangeEnv(spec)],
       readinessProbe: {
@@ -377,7 +375,7 @@ function archiverDeployment(input: ArchiverInput, instance: Instance, platform: 
       ...probesAfterStart("health"),
     },
     requests: defaultRequests(spec).archiver,
-    mounts: mountsOf(input, instance, startup.tls && archiveTlsSecret(name, instance.name, isSecond(instance))),
+    mounts: mountsOf(input, instance, config.tls && archiveTlsSecret(name, instance.name, isSecond(instance))),
     outgoing: outgoingUseOf(spec, instance),
     pod: { hostname: hostnameOf(instance), subdomain: archiveName(name) },
   };

@@ -1,6 +1,5 @@
 /** Builds the objects of a SwarmExport: a ConfigMap and a Deployment. */
 
-import { createHash } from "node:crypto";
 import type { SwarmExportSpec } from "../api/swarm-export.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { configMaps, deployments } from "../kube/kinds.ts";
@@ -11,18 +10,29 @@ import type { Extension, WantedObject } from "./extension.ts";
 import { livenessProbe } from "./liveness-probe.ts";
 import { ownedMetadata } from "./metadata.ts";
 import { configMount, mountPath, relativePath, secretMount, tlsFilesOf } from "./mounts.ts";
-import { configAnnotation, exporterName, exportLabel, swarmLabels, tlsSecretOf } from "./names.ts";
+import { exporterName, exportLabel, swarmLabels, tlsSecretOf } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv } from "./pod.ts";
-import { buildDeployment, type Workload } from "./workload.ts";
+import { buildDeployment, type ControlledWorkload, type Workload } from "./workload.ts";
 
 type Export = Extension<SwarmExportSpec>;
 
 /** Builds the objects in the order of writing. */
 export function exporterObjects(input: FollowerInput, exported: Export, platform: Platform): readonly WantedObject[] {
-  const { swarm, spec, anchor, identities } = input;
+  const { swarm } = input;
+  const { name } = swarm.metadata;
+  const { object: owner } = exported;
+  const metadata = ownedMetadata(swarm, exporterName(name, owner.metadata.name), swarmLabels(name, "exporter"), owner);
+  const data = { "config.json": `${JSON.stringify(configOf(input, exported, platform), undefined, 2)}\n` };
+  return [
+    { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
+    { kind: deployments, object: exporterDeployment(input, exported, platform) },
+  ];
+}
+
+function sourcesOf({ swarm, spec, identities }: FollowerInput, platform: Platform) {
   const { name, namespace = "" } = swarm.metadata;
-  const sources = [
+  return [
     ...identities.map((identity) => ({ name: identity, url: platform.rpcUrl({ identity, swarm: name, namespace }) })),
     ...archiveEndpoints(swarm, spec, platform).flatMap(({ url, secondUrl, zone }) =>
       zone
@@ -33,18 +43,10 @@ export function exporterObjects(input: FollowerInput, exported: Export, platform
           ],
     ),
   ];
-  const config = { ...startupConfig(input, exported, platform), anchor, sources };
-  const { object: owner } = exported;
-  const metadata = ownedMetadata(swarm, exporterName(name, owner.metadata.name), swarmLabels(name, "exporter"), owner);
-  const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
-  return [
-    { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
-    { kind: deployments, object: exporterDeployment(input, exported, platform) },
-  ];
 }
 
-/** The settings that an exporter reads only at its start. */
-function startupConfig({ swarm, genesis }: FollowerInput, { object, spec }: Export, platform: Platform) {
+function configOf(input: FollowerInput, { object, spec }: Export, platform: Platform) {
+  const { swarm, genesis, anchor } = input;
   const { name } = object.metadata;
   const { postgres, kafka, fabric, restoredChainId, startFromBalances } = spec;
   const secretFolder = relativePath("sink");
@@ -58,6 +60,8 @@ function startupConfig({ swarm, genesis }: FollowerInput, { object, spec }: Expo
     genesis,
     restoredChainId,
     startFromBalances,
+    anchor,
+    sources: sourcesOf(input, platform),
   };
 }
 
@@ -98,23 +102,19 @@ function exporterDeployment(input: FollowerInput, exported: Export, platform: Pl
   const { name } = swarm.metadata;
   const { object: owner, image } = exported;
   const own = exporterName(name, owner.metadata.name);
-  const startup = startupConfig(input, exported, platform);
-  const workload: Workload = {
+  const config = configOf(input, exported, platform);
+  const workload: ControlledWorkload = {
     swarm,
     owner,
     component: "exporter",
     name: own,
     labels: { [exportLabel]: owner.metadata.name },
-    annotations: { [configAnnotation]: createHash("sha256").update(JSON.stringify(startup)).digest("hex") },
+    config,
     template: exported.spec.podTemplate,
     access: spec,
-    container: exporterContainer(image, startup.listen.port, spec),
+    container: exporterContainer(image, config.listen.port, spec),
     requests: { cpu: "50m", memory: "256Mi" },
-    mounts: [
-      configMount(own),
-      secretMount("tls", startup.tls && tlsSecretOf(name, "export")),
-      sinkMount(exported.spec),
-    ],
+    mounts: [configMount(own), secretMount("tls", config.tls && tlsSecretOf(name, "export")), sinkMount(exported.spec)],
     // No sink speaks HTTP, so an exporter has no use for the proxy's password.
     outgoing: { settings: { trustedAuthorities: spec.outgoing?.trustedAuthorities } },
   };

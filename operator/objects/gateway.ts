@@ -32,7 +32,6 @@ import {
   gatewayName,
   gatewayTlsSecret,
   greenGatewayName,
-  institutionsAnnotation,
   revisionAnnotation,
   servingComponents,
   swarmLabels,
@@ -44,7 +43,7 @@ import type { Platform } from "./platform-interface.ts";
 import { keyExchangeEnv, mallocEnv, tracingEnv } from "./pod.ts";
 import { reachabilityOf } from "./service.ts";
 import { type ClientInput, validatorsOf } from "./validator-list.ts";
-import { buildDeployment, type Mounts, type Workload } from "./workload.ts";
+import { buildDeployment, type ControlledWorkload, type Mounts, type Workload } from "./workload.ts";
 
 /** The present spec decides which institutions the gateways serve, and how clients reach them. */
 export interface GatewayInput extends ClientInput {
@@ -199,6 +198,7 @@ function configOf(input: GatewayInput, role: Role, platform: Platform) {
   const secured = platform.tlsSecret(name) !== undefined;
   const leftOut = ungranted({ ...input, spec });
   const institutions = servedInstitutions(spec).filter(({ bic }) => !leftOut.includes(bic));
+  const hasShards = (input.shards ?? []).length > 0;
   const sends = sendsWebhooks(spec, component);
   const withoutUrl = unpushedOfGroup({ ...input, spec });
   // The installation's list also names the banks of other tenants.
@@ -214,7 +214,8 @@ function configOf(input: GatewayInput, role: Role, platform: Platform) {
     ...validatorsOf(input, platform),
     // A payment that a bank receives is kept in its sender's zone, whichever group the sender is in.
     archives: archiveEndpoints(swarm, input.spec, platform),
-    ...(input.shards?.length ? { shards: input.shards, readyWithAllChains: component === "green-gateway" } : {}),
+    ...(hasShards && { shards: input.shards }),
+    ...(hasShards && component === "green-gateway" && { readyWithAllChains: true }),
     ...(secured ? { validatorTls: tlsFilesOf("tls") } : {}),
     institutions: institutions.map(({ bic, webhook, screening, group: _, ...settings }) => ({
       bic,
@@ -386,13 +387,9 @@ const forbidsSidecars = ({ gateway }: ValidatorSwarmSpec) =>
 
 const podNameEnv = { name: "POD_NAME", valueFrom: { fieldRef: { fieldPath: "metadata.name" } } };
 
-function workloadOf(
-  { swarm, directory }: GatewayInput,
-  release: GatewayRelease,
-  role: Role,
-  platform: Platform,
-): Workload {
-  const { component, name, file, ports, netting, group = defaultGroup } = role;
+function workloadOf(input: GatewayInput, release: GatewayRelease, role: Role, platform: Platform): ControlledWorkload {
+  const { swarm } = input;
+  const { component, name, file, ports, group = defaultGroup } = role;
   const spec = specOfRole(release.spec, role);
   const swarmName = swarm.metadata.name;
   const traced = tracingEnv(spec);
@@ -402,7 +399,7 @@ function workloadOf(
     component,
     name,
     ...(labels && { labels }),
-    annotations: restartAnnotations(spec, ungranted({ swarm, spec, directory }), { component, netting }),
+    config: inFixedOrder(configOf(input, role, platform)),
     template: {
       ...spec.gateway.podTemplate,
       topologySpreadConstraints: spreadOf(spec, component, labels),
@@ -434,17 +431,9 @@ function workloadOf(
   };
 }
 
-/** Gateways read these settings only at their start, so a change has to change the pod template. */
-function restartAnnotations(
-  spec: ValidatorSwarmSpec,
-  leftOut: readonly string[],
-  { component, netting }: Pick<Role, "component" | "netting">,
-) {
-  const isWriter = component === "netting-writer";
-  const settings = spec.gateway.institutions.map((each) =>
-    JSON.stringify(isWriter ? { ...each, webhook: undefined, group: undefined } : each),
-  );
-  settings.push(...leftOut);
-  for (const other of [netting, spec.gateway.schemeReleases]) if (other) settings.push(JSON.stringify(other));
-  return settings.length === 0 ? {} : { [institutionsAnnotation]: digestOf(settings.sort()) };
-}
+/** The order of banks and zones means nothing to a gateway, so another one must not restart it. */
+const inFixedOrder = (config: ReturnType<typeof configOf>) => ({
+  ...config,
+  institutions: config.institutions.toSorted((a, b) => (a.bic < b.bic ? -1 : 1)),
+  zones: config.zones.toSorted(),
+});

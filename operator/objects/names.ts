@@ -64,8 +64,8 @@ export const orderedByAnnotation = qualified("ordered-by");
 /** On a gateway's pod: digest of the configuration that it has to read. */
 export const configAnnotation = qualified("config");
 
-/** On gateways' pods: digest of the settings that they read only at their start, such as those of each bank. */
-export const institutionsAnnotation = qualified("institutions");
+/** On the pods of a Deployment or StatefulSet: digest of the configuration that they read only at their start. */
+export const startupAnnotation = qualified("startup");
 
 /** On pods: names of the labels and annotations that the spec gave to them alone. */
 export const givenNamesAnnotations = { labels: qualified("labels"), annotations: qualified("annotations") } as const;

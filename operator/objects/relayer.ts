@@ -10,7 +10,7 @@ import { configMount, secretMount, tlsFilesOf } from "./mounts.ts";
 import { relayerName, swarmLabels, tlsSecretOf } from "./names.ts";
 import type { Platform } from "./platform-interface.ts";
 import type { ClientInput } from "./validator-list.ts";
-import { buildDeployment, type Workload } from "./workload.ts";
+import { buildDeployment, type ControlledWorkload } from "./workload.ts";
 
 const defaultTemplate = podTemplate("exporter").parse({});
 
@@ -32,10 +32,11 @@ export function relayerObjects(shard: ClientInput, link: LinkSpec, hub: ClientIn
   };
   // The pod has the certificate of the hub's relayers, so the shard's spec chooses only where it runs, and no code.
   const { nodeSelector, tolerations, priorityClassName, imagePullPolicy } = spec.podTemplate;
-  const workload: Workload = {
+  const workload: ControlledWorkload = {
     swarm,
     component: "relayer",
     name,
+    config,
     template: { ...defaultTemplate, nodeSelector, tolerations, priorityClassName, imagePullPolicy },
     access: spec,
     container: exporterContainer(platform.extensionsImage, config.listen.port, spec),

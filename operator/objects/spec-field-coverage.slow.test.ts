@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { ed25519Signer } from "../../lib/keys/ed25519.ts";
+import { startupPart } from "../../lib/service/reloaded-fields.ts";
 import { blsSigner } from "../../protocol/crypto/bls.ts";
 import { provePeerKey } from "../../protocol/ledger/state/membership/peer-proof.ts";
 import { kinds } from "../api/crd/definitions.ts";
@@ -181,9 +182,7 @@ function gatewaysAtStart(of: ValidatorSwarmSpec) {
   const input = { swarm, spec: of, validators: [], serving: { revision: "", spec: of }, green: undefined };
   const objects = gatewayObjects(input, platform).map(({ object }) => Object(object));
   const named = (kind: string) => objects.find((each) => each.kind === kind);
-  const config = JSON.parse(named("ConfigMap").data["config.json"]);
-  for (const reloaded of ["validators", "archives", "shards", "elsewhere", "bankEndpoints", "log"])
-    delete config[reloaded];
+  const config = startupPart("gateway", JSON.parse(named("ConfigMap").data["config.json"]));
   return { config: JSON.stringify(config), template: JSON.stringify(named("Deployment")?.spec.template) };
 }
 

@@ -2,15 +2,23 @@
  * Builds every pod that the operator runs, alone or in a Deployment or StatefulSet. A component describes its program;
  * the user's pod template, the inherited metadata, default requests and the restrictions are added here.
  */
+import { hash } from "node:crypto";
 import type { V1Container, V1DeploymentSpec, V1PodSpec, V1StatefulSetSpec } from "@kubernetes/client-node";
 import { commandOf } from "../../lib/service/node-command.ts";
+import { type ReloadingProgram, startupPart } from "../../lib/service/reloaded-fields.ts";
 import { type Requests, withDefaultRequests } from "../api/capacity.ts";
 import type { PodTemplate } from "../api/spec/pod-template.ts";
 import type { KubeObject, ObjectMeta, StoredObject } from "../kube/object-types-and-accessors.ts";
 import { buildManifest, type Manifest } from "../kube/typed-manifest-builder.ts";
 import { annotated, askedClassRecord, ownedMetadata, userMetadata } from "./metadata.ts";
 import { workingDir } from "./mounts.ts";
-import { type Component, containerOfComponent, defaultContainerAnnotation, swarmLabels } from "./names.ts";
+import {
+  type Component,
+  containerOfComponent,
+  defaultContainerAnnotation,
+  startupAnnotation,
+  swarmLabels,
+} from "./names.ts";
 import { type OutgoingUse, outgoingOfPod } from "./outgoing.ts";
 import { combinePlacements, type Placement } from "./placement.ts";
 import { type PodAccess, restrictedContainer, restrictedPod } from "./pod-security-context.ts";
@@ -56,6 +64,18 @@ export interface Workload {
   readonly pod?: Pick<PodSpec, "hostname" | "subdomain" | "restartPolicy" | "terminationGracePeriodSeconds">;
 }
 
+/** The components whose program has a row in `reloadedFields`. */
+type ReloadingComponent = {
+  [Each in Component]: (typeof containerOfComponent)[Each] extends ReloadingProgram ? Each : never;
+}[Component];
+
+/** The pods of a Deployment or StatefulSet. */
+export interface ControlledWorkload extends Omit<Workload, "annotations"> {
+  readonly component: ReloadingComponent;
+  /** All of the program's configuration. The pods are replaced when a field changes that it does not reload. */
+  readonly config: object;
+}
+
 const sidecarRequests: Requests = { cpu: "10m", memory: "32Mi" };
 
 /** Builds a pod without a controller. */
@@ -66,7 +86,7 @@ export function buildPod(workload: Workload, metadata: Pick<ObjectMeta, "finaliz
 
 /** `annotations`: the operator's own, of the Deployment itself. */
 export function buildDeployment(
-  workload: Workload,
+  workload: ControlledWorkload,
   spec: Omit<Manifest<V1DeploymentSpec>, "selector" | "template">,
   annotations: Values = {},
 ): KubeObject {
@@ -76,7 +96,7 @@ export function buildDeployment(
 
 /** `claims`: specs of the volumes that each pod gets, by their names among its mounts. */
 export function buildStatefulSet(
-  workload: Workload,
+  workload: ControlledWorkload,
   spec: Omit<Manifest<V1StatefulSetSpec>, "selector" | "template" | "volumeClaimTemplates">,
   claims: Readonly<Record<string, NonNullable<Manifest<V1StatefulSetSpec>["volumeClaimTemplates"]>[number]["spec"]>>,
   annotations: Values = {},
@@ -99,11 +119,13 @@ const labelsOf = ({ swarm, component, labels }: Workload): Values => ({
 const metadataOf = (workload: Workload) =>
   ownedMetadata(workload.swarm, workload.name, labelsOf(workload), workload.owner);
 
-function controllerOf(workload: Workload, annotations: Values) {
+function controllerOf(workload: ControlledWorkload, annotations: Values) {
+  const startup = startupPart(containerOfComponent[workload.component], workload.config);
+  const digest = hash("sha256", JSON.stringify(startup)).slice(0, 16);
   return {
     metadata: annotated(metadataOf(workload), annotations),
     selector: { matchLabels: labelsOf(workload) },
-    template: buildPodTemplate(workload),
+    template: buildPodTemplate({ ...workload, annotations: { [startupAnnotation]: digest } }),
   };
 }
 

@@ -22,8 +22,8 @@ import {
 } from "../../../operator/kube/object-types-and-accessors.ts";
 import {
   appliedAnnotation,
-  institutionsAnnotation,
   managedSelector,
+  startupAnnotation,
   templateOriginAnnotation,
 } from "../../../operator/objects/names.ts";
 import { startModelKubelet } from "../../../operator/testing/model-kubelet.ts";
@@ -128,7 +128,7 @@ const ownToEachSwarm = new Set([
   ...["uid", "clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"],
   ...["genesis", "genesis.json", "chainId"],
   // These are digests of texts that contain one of the above, or the namespace.
-  ...[appliedAnnotation, templateOriginAnnotation, "validatorswarm.io/config"],
+  ...[appliedAnnotation, startupAnnotation, templateOriginAnnotation, "validatorswarm.io/config"],
 ]);
 
 /** Returns the part of an object that must not depend on the past. Each exception is something that has to persist. */
@@ -152,11 +152,8 @@ async function objectsIn(namespace: string): Promise<Record<string, unknown>> {
     [...childKinds, secrets, certificates].map((kind) => list(kind, namespace, managedSelector)),
   );
   const titled = lists.flat().map((object) => [`${object.kind} ${object.metadata.name}`, withoutPast(object)]);
-  // With netting, the gateways' digest covers the writer's URL, which contains the namespace.
-  const [swarm] = await list(validatorSwarms, namespace);
-  const hasNetting = Object(swarm?.["spec"]).gateway?.netting !== undefined;
   const revive = (field: string, value: unknown): unknown => {
-    if (ownToEachSwarm.has(field) || (hasNetting && field === institutionsAnnotation)) return "(its own)";
+    if (ownToEachSwarm.has(field)) return "(its own)";
     return field.endsWith(".json") && value ? JSON.parse(String(value), revive) : value;
   };
   return JSON.parse(JSON.stringify(Object.fromEntries(titled)).replaceAll(namespace, "NAMESPACE"), revive);

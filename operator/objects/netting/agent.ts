@@ -10,11 +10,11 @@ import type { Extension, WantedObject } from "../extension.ts";
 import { probesAfterStart } from "../liveness-probe.ts";
 import { ownedMetadata, withGivenAnnotations } from "../metadata.ts";
 import { claimMount, configMount, mountPath, relativePath, secretMount, tlsFilesOf } from "../mounts.ts";
-import { configAnnotation, nettingGroupLabel, swarmLabels, tlsSecretOf } from "../names.ts";
+import { nettingGroupLabel, swarmLabels, tlsSecretOf } from "../names.ts";
 import type { Platform } from "../platform-interface.ts";
 import { allocatorEnv, keyExchangeEnv } from "../pod.ts";
 import { type ClientInput, validatorsOf } from "../validator-list.ts";
-import { buildDeployment, type Workload } from "../workload.ts";
+import { buildDeployment, type ControlledWorkload } from "../workload.ts";
 
 type Agent = Extension<NettingAgentSpec>;
 
@@ -34,8 +34,7 @@ export function nettingAgentObjects(input: ClientInput, agent: Agent, platform: 
   const { object: owner, spec } = agent;
   const selector = labelsOf(spec);
   const metadata = ownedMetadata(input.swarm, nettingAgentName(spec), selector, owner);
-  const config = { ...startupConfig(spec, platform), ...validatorsOf(input, platform) };
-  const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
+  const data = { "config.json": `${JSON.stringify(configOf(input, spec, platform), undefined, 2)}\n` };
   const service = buildManifest("Service", {
     metadata: withGivenAnnotations(metadata, spec.serviceAnnotations),
     spec: { type: spec.serviceType, selector, ports: [{ name: "netting", port: spec.port, targetPort: "netting" }] },
@@ -55,8 +54,7 @@ function agentVolume({ swarm }: ClientInput, { object, spec }: Agent): KubeObjec
   return { ...claim, metadata: { ...claim.metadata, ownerReferences: [controllerReference(object)] } };
 }
 
-/** The settings that an agent reads only at its start. */
-function startupConfig(agent: NettingAgentSpec, platform: Platform) {
+function configOf(input: ClientInput, agent: NettingAgentSpec, platform: Platform) {
   const { group, port, provingKeysClaim, cycleSeconds, coSignSeconds, retentionDays } = agent;
   return {
     group,
@@ -69,24 +67,26 @@ function startupConfig(agent: NettingAgentSpec, platform: Platform) {
     cycleSeconds,
     coSignSeconds,
     retentionDays,
+    ...validatorsOf(input, platform),
   };
 }
 
 function agentDeployment(
-  { swarm, spec }: ClientInput,
+  input: ClientInput,
   { object: owner, spec: agent, image }: Agent,
   platform: Platform,
 ): KubeObject {
+  const { swarm, spec } = input;
   const own = nettingAgentName(agent);
-  const startup = startupConfig(agent, platform);
+  const config = configOf(input, agent, platform);
   const probe = { httpGet: { path: "/healthz", port: "metrics" }, timeoutSeconds: 5, failureThreshold: 6 };
-  const workload: Workload = {
+  const workload: ControlledWorkload = {
     swarm,
     owner,
     component: "netting-agent",
     name: own,
     labels: labelsOf(agent),
-    annotations: { [configAnnotation]: hash("sha256", JSON.stringify(startup)) },
+    config,
     template: agent.podTemplate,
     access: spec,
     container: {
@@ -94,7 +94,7 @@ function agentDeployment(
       args: ["--config", `${mountPath("config")}/config.json`],
       ports: [
         { name: "netting", containerPort: agent.port },
-        { name: "metrics", containerPort: startup.metricsPort },
+        { name: "metrics", containerPort: config.metricsPort },
       ],
       env: [...allocatorEnv, ...keyExchangeEnv(spec)],
       readinessProbe: { ...probe, periodSeconds: 5 },
@@ -105,7 +105,7 @@ function agentDeployment(
       configMount(own),
       claimMount("data", own),
       secretMount("agent-key", agent.keySecret),
-      secretMount("tls", startup.tls && tlsSecretOf(swarm.metadata.name, "agent")),
+      secretMount("tls", config.tls && tlsSecretOf(swarm.metadata.name, "agent")),
       ...(agent.provingKeysClaim ? [claimMount("proving-keys", agent.provingKeysClaim, { readOnly: true })] : []),
     ],
   };

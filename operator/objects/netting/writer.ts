@@ -6,7 +6,7 @@ import { ownedMetadata } from "../metadata.ts";
 import { mountPath } from "../mounts.ts";
 import { swarmLabels, writerName } from "../names.ts";
 import type { Platform } from "../platform-interface.ts";
-import { buildStatefulSet, type Workload } from "../workload.ts";
+import { buildStatefulSet, type ControlledWorkload } from "../workload.ts";
 
 export const writerAddress = ({ metadata }: StoredObject, platform: Platform) =>
   platform.writerAddress(writerName(metadata.name), metadata.namespace ?? "");
@@ -26,7 +26,7 @@ export function writerService(swarm: StoredObject, platform: Platform): KubeObje
 
 /** Adds the volume to a gateway's workload. A StatefulSet starts a pod only when the last one has certainly ended. */
 export function writerSet(
-  workload: Workload,
+  workload: ControlledWorkload,
   { gateway, storage, hibernate }: ValidatorSwarmSpec,
   annotations: Readonly<Record<string, string>>,
 ): KubeObject {

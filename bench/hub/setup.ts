@@ -2,6 +2,7 @@
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
+import { sweepIntervalMs } from "../../protocol/ledger/state/links/timing.ts";
 import { banksAt, LinkedChains } from "../../protocol/ledger/testing/linked-chains.ts";
 
 const linksPerBlock = 50;
@@ -34,5 +35,8 @@ export function linkChains(names: readonly string[], homes: readonly string[], o
     }
     lacking = lacking.filter((name) => !linked.balance(name, homes.indexOf(name)));
   }
+  // The hub takes a shard's packets only once a sweep has reported that it has the directory.
+  linked.now += sweepIntervalMs(linked.ledger(names[0]!).state.links!);
+  for (const name of names) linked.execute(name);
   return linked;
 }

@@ -153,7 +153,7 @@ const unknownEffectWarning =
 const silentShardsWarning =
   "Warning: a shard that has not heard of this can be renewed or restored only with the former keys.";
 const nothingLostWarning =
-  "Warning: if this shard has banks, accounts or moves that the hub has lost, its link stops until it is restored from before those.";
+  "Warning: if this shard has banks, accounts or moves that the hub has lost, its link stops until it is restored from before those, which undoes its later payments.";
 
 /** The ID is computed from the fields that are shown. `brief`: without the fields, for a list. */
 export function describeProposal(

@@ -200,7 +200,7 @@ export const findLostBanks = ({ hub, shards }: Family) =>
     banks.flatMap((bank, index) =>
       hub.banks[index]?.bic === bank.bic
         ? []
-        : { shard, index, bic: bank.bic, home: bank.formerHomes?.at(-1)?.name ?? homeOf(bank) },
+        : { shard, index, bic: bank.bic, home: bank.formerHomes?.[0]?.name ?? homeOf(bank) },
     ),
   );
 

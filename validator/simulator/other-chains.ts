@@ -89,7 +89,7 @@ export function createOtherChains({ here, homes }: Layout, keys: Keyring) {
     restore(name: string, draw: (bound: number) => number): number | undefined {
       const saved = checkpoints.get(name);
       if (!saved?.count) return undefined;
-      chains.set(name, saved.restore(draw(saved.count), `${name}-restored-${++restores}`));
+      chains.set(name, saved.restore(chains.get(name)!.ledger(), draw(saved.count), `${name}-restored-${++restores}`));
       return chains.get(name)!.ledger().executed.height;
     },
   };

@@ -12,26 +12,32 @@ import { governorsDigest } from "../state/governance/state.ts";
 import { controlsOf, controlsOfRecords, weakens } from "../state/institutions/controls.ts";
 import { encodePolicy } from "../state/institutions/policy.ts";
 import { formerReferencesAfter } from "../state/institutions/second-reference.ts";
-import { type Links, maxLinkedAccounts, maxLinkedInstitutions, withLink } from "../state/links/state.ts";
+import { type Links, maxLinkedAccounts, maxLinkedInstitutions, type Outbox, withLink } from "../state/links/state.ts";
 import { findInstitution } from "../state/lookup.ts";
 import { accountRowOf, ownerOf, type Page } from "./directory.ts";
 import { takeMovedShares } from "./moved-shares.ts";
-import { noteMove } from "./recovery.ts";
+import { checkMoves, noteMove } from "./recovery.ts";
 import { keepOwnSuspensions } from "./suspensions.ts";
 
 export type LinkedState = ChainState & { readonly links: Links };
 type PageOf<Kind> = Extract<Page, { kind: Kind }>;
 
-/** Returns why the pages cannot follow this state; "" if they can. Only a restored hub gives an index another meaning. */
-export function checkPages(state: ChainState, accounts: Accounts, pages: readonly Page[]): string {
+/**
+ * Returns why the pages that come with this outbox cannot follow the state; "" if they can. Only a restored hub gives an
+ * index, or the number of a move, another meaning.
+ */
+export function checkPages(state: ChainState, accounts: Accounts, pages: readonly Page[], outbox: Outbox): string {
   const bics = state.institutions.map(({ bic }) => bic);
   let { count } = accounts;
   for (const page of pages) {
     if (page.kind === "institutions") {
       if (page.first > bics.length) return "the directory has a gap";
-      for (const [i, { bic }] of page.rows.entries()) {
+      for (const [i, row] of page.rows.entries()) {
+        const { bic } = row;
         bics[page.first + i] ??= bic;
         if (bics[page.first + i] !== bic) return `the hub has ${bic} where this shard has ${bics[page.first + i]}`;
+        const conflict = checkMoves(state, page.first + i, row, outbox);
+        if (conflict) return conflict;
       }
     }
     if (page.kind !== "accounts") continue;
@@ -98,10 +104,19 @@ function mergeInstitution(
   now: { readonly time: number; readonly expiryWindow: number },
 ): InstitutionState {
   // A restored hub must not send a bank back to a home that it has left.
-  const { home, moves, formerHomes } = (own.moves ?? 0) > (theirs.moves ?? 0) ? own : theirs;
+  const { home, firstHome, moves, movedBy, formerHomes } = (own.moves ?? 0) > (theirs.moves ?? 0) ? own : theirs;
   // This chain may hear of a change late, and its banks' messages with the former reference must still expire first.
   const formerReferences = formerReferencesAfter(own, theirs.secondReference ?? "TxId", now);
-  const merged = { ...theirs, home, moves, formerHomes, formerReferences, ...keepRecords(own, theirs) };
+  const merged = {
+    ...theirs,
+    home,
+    firstHome,
+    moves,
+    movedBy,
+    formerHomes,
+    formerReferences,
+    ...keepRecords(own, theirs),
+  };
   return { ...merged, policyRevision: revisionAfter(own, merged) };
 }
 

@@ -1,9 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { restoreLedger } from "../block-execution.ts";
+import { hubIdOf } from "../state/links/homes.ts";
 import { dayMs } from "../state/remembered-ids/duplicate-window.ts";
 import { createMemoryIds } from "../state/remembered-ids/in-memory.ts";
 import { acceptingCrypto, message, newReference } from "../testing/chain.ts";
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
+import { noteMove } from "./recovery.ts";
 
 let sent = 0;
 
@@ -255,6 +257,16 @@ describe("an overdraft", () => {
 });
 
 describe("a hostile shard", () => {
+  /** Has p make up a move of bank 1, by the hub that it is linked to. */
+  function claimMove(linked: LinkedChains, { from, home, moves }: { from: string; home: string; moves: number }) {
+    const { institutions, links } = linked.ledger("p").state;
+    const movedBy = [[hubIdOf(links!.all[0]!.peer), moves % 2 === 1 ? moves : moves - 1]];
+    const formerHomes = [{ name: from, leftAt: linked.now, height: 1 }];
+    Object.assign(institutions[1]!, { home, firstHome: "q", moves, movedBy, formerHomes });
+    Object.assign(links!.all[0]!, { ahead: noteMove(undefined, 1, institutions[1]) });
+    Object.assign(links!, { unswept: true });
+  }
+
   test("cannot take back what it has paid, not even after a restore of the hub", () => {
     const { linked, pay, cap, forge, renew } = start("p", "q");
     cap(1, 50);
@@ -309,8 +321,12 @@ describe("a hostile shard", () => {
     const restore = linked.checkpoint(restored);
     if (restored === "hub") move(1, "hub");
     restore();
-    const formerHomes = [{ name: "p", leftAt: linked.now, height: 1 }];
-    Object.assign(linked.ledger("p").state.institutions[1]!, { home: "hub", moves: 99, formerHomes });
+    if (restored === "p") {
+      // The shard runs honest code, which would not take this directory once it has the false move.
+      linked.relink("p");
+      linked.relay("hub", "p");
+    }
+    claimMove(linked, { from: "p", home: "hub", moves: 99 });
     renew();
     expect(begin(1, "hub")).toBe("");
     expect(linked.ledger("hub").state.institutions[1]!.formerHomes).toMatchObject([{ name: "q" }]);
@@ -318,11 +334,19 @@ describe("a hostile shard", () => {
     expect(balances()[1]).toEqual({ hub: 100 });
   });
 
+  test("cannot ascribe a move to another hub than the lost one, which would shut the honest shards out", () => {
+    const { linked } = start("p", "q");
+    linked.checkpoint("hub")();
+    linked.relink("p");
+    linked.relay("hub", "p");
+    claimMove(linked, { from: "q", home: "p", moves: 2 });
+    expect(linked.relay("p", "hub")).toBe("packet-refused");
+  });
+
   test("is not believed about another shard's bank while that shard has yet to answer", () => {
     const { linked, begin } = start("p", "q");
     linked.checkpoint("hub")();
-    const formerHomes = [{ name: "p", leftAt: linked.now, height: 1 }];
-    Object.assign(linked.ledger("p").state.institutions[1]!, { home: "hub", moves: 99, formerHomes });
+    claimMove(linked, { from: "p", home: "hub", moves: 99 });
     linked.relink("p");
     linked.relay("hub", "p");
     linked.relay("p", "hub");
@@ -332,8 +356,7 @@ describe("a hostile shard", () => {
   test("gets no bank by claiming a lost move, and its own restore ends the claim", () => {
     const { linked, pay, renew, balances } = start("hub", "q");
     const honest = linked.checkpoint("p");
-    const formerHomes = [{ name: "q", leftAt: linked.now, height: 1 }];
-    Object.assign(linked.ledger("p").state.institutions[1]!, { home: "p", moves: 2, formerHomes });
+    claimMove(linked, { from: "q", home: "p", moves: 2 });
     linked.checkpoint("hub")();
     renew();
     expect([pay("hub", 0, 1, 1), ...balances()]).toEqual(["not-home", { hub: 100 }, { q: 100 }]);

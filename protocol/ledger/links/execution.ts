@@ -125,13 +125,13 @@ export class LinkExecution {
     if (!directory) return before;
     const state = directory.pages.reduce((next, page) => adoptPage(next, this.accounts, page, time), before);
     followGovernance(this.table, before, state, time);
-    const awaitsHub = directory.isWhole && outbox.heard ? undefined : state.links.awaitsHub;
+    const heard = directory.isWhole && outbox.heard && { awaitsHub: undefined, formerHubs: outbox.formerHubs };
     const all = [{ ...state.links.all[0]!, recovering: directory.isWhole ? undefined : (true as const) }];
     const shared = this.roster.sharedWith(state, outbox.size);
     const { copy, completeAt } = directory;
     // The hub's time counts, so a packet that was held back is as old as it was. A clock that runs ahead gains nothing.
     const directoryAt = completeAt === undefined ? state.links.directoryAt : Math.min(completeAt, time);
-    return { ...state, links: { ...state.links, all, copy, awaitsHub, shared, directoryAt } };
+    return { ...state, links: { ...state.links, ...heard, all, copy, shared, directoryAt } };
   }
 
   private credit(

@@ -5,7 +5,16 @@ import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState, InstitutionState } from "../state/chain-state.ts";
 import type { Action } from "../state/governance/action.ts";
 import type { LinkAction, SetHome, SetLink } from "../state/governance/link-actions.ts";
-import { homeOf, isMoving, nameOf, recentHomeOf } from "../state/links/homes.ts";
+import {
+  firstHomeOf,
+  homeOf,
+  hubIdOf,
+  isMoving,
+  movesAfter,
+  nameOf,
+  recentHomeOf,
+  withMoves,
+} from "../state/links/homes.ts";
 import { hubName } from "../state/links/peer.ts";
 import {
   findLink,
@@ -101,12 +110,14 @@ function beginMove(state: ChainState, bank: InstitutionState, index: number, hom
   if (from === home) return `pays in ${home} already`;
   const recent = recentHomeOf(bank, state.duplicateWindow, time);
   if (recent) return `has left ${recent.name} too recently: it may move from ${new Date(recent.until).toISOString()}`;
-  return leave(bank, from, home, time);
+  const movedBy = withMoves(bank.movedBy, [[hubIdOf(state), (bank.moves ?? 0) + 1]]);
+  return { ...leave(bank, from, home, time), movedBy };
 }
 
 function leave(bank: InstitutionState, from: string, home: string, time: number): InstitutionState {
   const earlier = bank.formerHomes?.filter(({ name }) => name !== home && name !== from) ?? [];
-  return { ...bank, home, formerHomes: [...earlier, { name: from, leftAt: time, height: 0 }] };
+  const formerHomes = [...earlier, { name: from, leftAt: time, height: 0 }];
+  return { ...bank, home, firstHome: firstHomeOf(bank), formerHomes };
 }
 
 /** Takes the first step of a move that a restore has lost. Governors choose among the reports, because a shard may lie. */
@@ -119,9 +130,11 @@ function repeatMove(state: ChainState, bank: InstitutionState, lost: ReportedMov
     return `has left ${from}, as only ${by} reports: await the other shards, or give up one that lies with assumeNothingLost`;
   }
   if (!isHome(state, move.from)) return `has left ${move.from}, whose link has to be opened again`;
+  const repeated = movesAfter(bank.movedBy, move.movedBy);
+  if (!repeated) return `has made another move than ${move.by} reports: restore ${move.by} from before that`;
   // If several moves were lost, the hub's last home for the bank is a former one too.
   const before = homeOf(bank) === move.from ? bank : leave(bank, homeOf(bank), move.from, time);
-  return { ...leave(before, move.from, home, time), moves: move.moves - 1 };
+  return { ...leave(before, move.from, home, time), moves: move.moves - 1, movedBy: withMoves(bank.movedBy, repeated) };
 }
 
 function finishMove(state: ChainState, bank: InstitutionState, index: number, home: string, time: number) {

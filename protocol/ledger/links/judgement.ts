@@ -8,7 +8,7 @@ import { type DirectoryCopy, findLink, type Link, type Outbox } from "../state/l
 import { checkPages, type LinkedState } from "./adoption.ts";
 import { decodeIndex, decodePage, hashOf, type Page, pagesDue } from "./directory.ts";
 import { type Packet, readPacket, verifyPacket } from "./packet.ts";
-import { checkReport, followsRestore } from "./recovery.ts";
+import { checkReport } from "./recovery.ts";
 import type { Roster } from "./roster.ts";
 
 export interface TakenPacket {
@@ -71,9 +71,8 @@ function judgeAccounts({ state, roster }: Receiver, { outbox, pages }: Packet, t
   if (pages.length > 0 || outbox.directory) return refuse("it is from a hub, and so is this chain");
   const conflict = roster.check(state, outbox) || checkReport(state, taken.link, outbox);
   if (conflict) return refuse(conflict);
-  // After a restore, the shard's totals may lack debts that the directory will reveal, and its departures would let banks shed them.
-  const isEarly = !outbox.ahead && followsRestore(state.links, findLink(state.links, outbox.name)!);
-  return isEarly ? stale("the shard has to read this hub's directory first") : taken;
+  // Until it has compared the directory with its own, the shard's totals may have undone payments, and lack debts.
+  return outbox.ahead ? taken : stale("the shard has to read this hub's directory first");
 }
 
 /** A relayer cannot leave pages out, or it could keep a suspension away while the link looked fresh. */
@@ -90,7 +89,7 @@ function judgeDirectory({ state, accounts }: Receiver, packet: Packet, taken: Ta
     return stale("it has other pages of the directory than those that are due");
   const pages = due.map((hash) => decodePage(given.get(hash)!));
   if (!pages.every((page) => page !== undefined)) return refuse("a page of the directory is malformed");
-  const conflict = checkPages(state, accounts, pages);
+  const conflict = checkPages(state, accounts, pages, packet.outbox);
   if (conflict) return refuse(conflict);
   const { revision } = index;
   const { time, recovering } = taken.link;

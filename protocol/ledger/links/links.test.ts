@@ -229,7 +229,7 @@ describe("hostile packets", () => {
     expect(trust(2)).toMatch(/^the finalization is not signed/);
     expect(trust(1)).toMatch(/more than 128 signature checks: renew the link with set-link/);
     expect(linked.execute("hub", [large, packet])).toEqual(["packet-refused", "packet-taken"]);
-    expect(trust(members.length)).toBe("");
+    expect(trust(members.length)).toBe("the shard has to read this hub's directory first");
   });
 
   test("copies of one link's packets leave a block's checks to the other links", () => {

@@ -3,7 +3,16 @@
  * its hub lacks, and the hub answers once it has them all. Otherwise a bank could pay in two homes.
  */
 import type { ChainState } from "../state/chain-state.ts";
-import { type Home, homeOf, isMoving } from "../state/links/homes.ts";
+import {
+  firstHomeOf,
+  type Home,
+  homeOf,
+  isMoving,
+  type MovedBy,
+  movesAfter,
+  nameOf,
+  paysOn,
+} from "../state/links/homes.ts";
 import type { Link, Links, LostMove, LostMoves, Outbox } from "../state/links/state.ts";
 
 /** Returns the moves with the bank's newest one if a shard's row for it is ahead of the hub's, and otherwise without. */
@@ -14,7 +23,8 @@ export function noteMove(ahead: LostMoves | undefined, index: number, own: Home 
     return others;
   }
   const moves = isMoving(own) ? own.moves : own.moves - 1;
-  return { ...ahead, [index]: { moves, home: homeOf(own), from: own.formerHomes!.at(-1)!.name } };
+  const from = own.formerHomes!.at(-1)!.name;
+  return { ...ahead, [index]: { moves, movedBy: own.movedBy!, home: homeOf(own), from } };
 }
 
 /** Returns the fields of a link that names another chain than before, which may have lost anything. */
@@ -66,14 +76,38 @@ export function chooseReport({ all }: Links, bank: Home, reports: readonly Repor
 }
 
 /**
- * At the hub: returns why it cannot take a shard's report; "" if it can. Only a hub that has waited since its restore
- * may learn of a lost move. Any other may have paid that bank's resends, and the shard's money would pay them again.
+ * Returns whether the hub has all of a shard's moves of a bank, or may still repeat them because the `awaited` hubs have
+ * ordered them. Any other move is undone for good: the bank may have resent what it paid after it.
  */
-export function checkReport({ links, institutions }: ChainState, link: Link, outbox: Outbox): string {
-  const [lost] = links?.awaitsShards && link.recovering ? [] : listLostMoves(outbox, institutions);
-  if (!lost) return "";
-  const bank = institutions[lost[0]]?.bic ?? "a bank";
-  return `${link.name} reports a move of ${bank} that the hub has gone on without: restore ${link.name} from before that move`;
+const isKept = (atShard: MovedBy | undefined, atHub: MovedBy | undefined, awaited: readonly string[] = []): boolean =>
+  movesAfter(atShard, atHub) !== undefined ||
+  (movesAfter(atHub, atShard)?.every(([hub]) => awaited.includes(hub)) ?? false);
+
+const disagreement = (shard: string, bic = "a bank") =>
+  `${shard} and the hub disagree on the homes of ${bic}: restore ${shard} from before they differ`;
+
+/** At the hub: returns why it cannot take a shard's report; "" if it can. */
+export function checkReport({ links, institutions }: ChainState, link: Link, { ahead = {} }: Outbox): string {
+  const awaited = links?.awaitsShards && link.recovering ? links.formerHubs : undefined;
+  const undone = Object.entries(ahead).find(
+    ([index, { movedBy }]) => !isKept(movedBy, institutions[+index]?.movedBy, awaited),
+  );
+  return undone ? disagreement(link.name, institutions[+undone[0]]?.bic) : "";
+}
+
+/**
+ * At a shard: returns why it cannot take the hub's row of the bank with this index; "" if it can. Once it had taken that
+ * row, it could report nothing.
+ */
+export function checkMoves(state: ChainState, index: number, theirs: Home, { unsure, formerHubs }: Outbox): string {
+  const own = state.institutions[index];
+  if (!own) return "";
+  // A second restore can make the hub forget that it had gone on without a move, and had let the bank pay here.
+  const news = paysOn(state, own) ? movesAfter(own.movedBy, theirs.movedBy) : undefined;
+  const isRevived = news?.some(([hub]) => state.links?.formerHubs?.includes(hub));
+  const agrees =
+    firstHomeOf(own) === firstHomeOf(theirs) && !isRevived && isKept(own.movedBy, theirs.movedBy, unsure && formerHubs);
+  return agrees ? "" : disagreement(nameOf(state), own.bic);
 }
 
 /** At the hub: ends the recovery of each link whose shard is known not to be ahead, and its own with the last. */
@@ -87,10 +121,10 @@ export function endRecoveries<State extends ChainState & { readonly links: Links
 }
 
 /** Returns what a sweep tells the other end about recovery. The same outbox has the debts that go with it. */
-export const reportRecovery = ({ shard, awaitsShards }: Links, { recovering, ahead = {} }: Link) =>
+export const reportRecovery = ({ shard, awaitsShards, formerHubs }: Links, { recovering, ahead = {} }: Link) =>
   shard
     ? { ahead: recovering ? undefined : ahead }
-    : { heard: recovering || awaitsShards ? undefined : (true as const), unsure: awaitsShards };
+    : { heard: recovering || awaitsShards ? undefined : (true as const), unsure: awaitsShards, formerHubs };
 
 /** Returns why a restored hub cannot yet tell where banks pay; "" if it can. */
 export function checkRecovered({ links }: Pick<ChainState, "links">): string {

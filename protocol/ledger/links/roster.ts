@@ -4,7 +4,7 @@
  */
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState, InstitutionState } from "../state/chain-state.ts";
-import { homeOf } from "../state/links/homes.ts";
+import { firstHomeOf, homeOf } from "../state/links/homes.ts";
 import {
   encodeJson,
   type Link,
@@ -77,11 +77,8 @@ export class Roster {
   }
 }
 
-/** The hub has to add a bank in its first home, and repeat its moves. After a second move, that home may be forgotten. */
-const lostBank = (bank: InstitutionState): Lost["banks"][number] => ({
-  bic: bank.bic,
-  home: (bank.moves ?? 0) > 2 ? undefined : (bank.formerHomes?.[0]?.name ?? homeOf(bank)),
-});
+/** The hub has to add a bank in its first home, and repeat its moves. */
+const lostBank = (bank: InstitutionState): Lost["banks"][number] => ({ bic: bank.bic, home: firstHomeOf(bank) });
 
 /** Returns the hub's link after a packet. Only after a restore is a shard believed, or it could keep new banks out. */
 export const hear = (link: Link, { lost }: Outbox): Link =>
@@ -118,7 +115,7 @@ function checkBank({ size, first, banks }: Lost, index: number, bank: Institutio
   if (index >= size.banks) return "";
   const due = banks[index - first.banks];
   if (!due) return notListed;
-  const { bic, home = homeOf(bank) } = due;
+  const { bic, home } = due;
   return bic === bank.bic && home === homeOf(bank)
     ? ""
     : `has a bank that the hub has lost: add ${bic} in ${home} first`;

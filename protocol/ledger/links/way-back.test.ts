@@ -196,6 +196,7 @@ describe("retirement", () => {
     expect([retire(linked, "r"), names(linked), retire(linked, "r")]).toEqual(["", ["p", "q"], "there is no link r"]);
     expect(linked.govern("hub", add(2, "r"))).toBe("there is no link r");
     linked.add("r");
+    linked.relay("hub", "r");
     expect(receipts(linked)).toEqual(allTaken);
   });
 
@@ -431,7 +432,9 @@ describe("a hub that is restored with only retired shards", () => {
     restore();
     expect(pay(linked, "hub", 1, 0, 1)).toBe("not-home");
     relinkAll(linked);
-    expect(linked.ledger("hub").state.links!.all[0]!.ahead).toEqual({ 1: { moves: 1, home: "p", from: "hub" } });
+    expect(linked.ledger("hub").state.links!.all[0]!.ahead).toEqual({
+      1: { moves: 1, movedBy: [[expect.any(String), 1]], home: "p", from: "hub" },
+    });
   });
 });
 
@@ -474,7 +477,7 @@ describe("a hub that is restored to before its only shard", () => {
     if (action) expect(linked.govern("hub", action)).toBe("");
     expect(pay(linked, "hub", 0, 1, 30), "the resend").toBe("settled");
     relinkAll(linked);
-    expect(linked.relay("p", "hub")).toBe("packet-refused");
+    expect(receipts(linked)).toEqual(new Set(["packet-stale", "packet-refused"]));
     expect(pay(linked, "hub", 1, 0, 1)).toBe("settled");
     restoreShard();
     relinkAll(linked);

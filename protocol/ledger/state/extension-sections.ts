@@ -2,6 +2,7 @@
 
 import { groupsSchema, type NettingGroup, needsWriter } from "../../netting/group.ts";
 import { restoredGroup } from "../../netting/notices.ts";
+import { hubIdOf } from "./links/homes.ts";
 import type { Peer, Shard } from "./links/peer.ts";
 import { type Links, linksOfShard, linksRoot, linksSchema, noLinks, restoredLinks, withShards } from "./links/state.ts";
 
@@ -28,11 +29,15 @@ type Founding = Pick<Peer, "faultModel" | "members"> & {
 };
 
 /** Returns the sections with which a restored chain begins. `genesis`: its own. */
-export function restoredSections({ netting, links }: Sections, genesis: Founding): Sections {
+export function restoredSections(state: Sections & { readonly chainId: string }, genesis: Founding): Sections {
+  const { netting, links } = state;
   const { shards = [] } = genesis.restored ?? {};
   // A chain with netting groups could neither renew nor retire a link, and would wait for ever.
   const all = shards.length > 0 && !netting && !links?.shard ? withShards(links ?? noLinks, shards, genesis) : links;
-  return { ...(netting && { netting: netting.map(restoredGroup) }), ...(all && { links: restoredLinks(all) }) };
+  return {
+    ...(netting && { netting: netting.map(restoredGroup) }),
+    ...(all && { links: restoredLinks(all, hubIdOf(state)) }),
+  };
 }
 
 /** Returns the public keys that may sign transactions, each with its holder's name for messages. */

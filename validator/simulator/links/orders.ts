@@ -176,7 +176,8 @@ class Order {
   private restore(chain: string, back: number): void {
     // Nobody restores a retired shard, whose hub would never hear of it.
     if (this.isRetired(chain)) return;
-    this.linked.chains.set(chain, this.checkpoints.get(chain)!.restore(back, `${chain}-${++this.serial}`));
+    const restored = this.checkpoints.get(chain)!.restore(this.linked.ledger(chain), back, `${chain}-${++this.serial}`);
+    this.linked.chains.set(chain, restored);
     const { height } = this.linked.ledger(chain).executed;
     this.books.enter({ kind: "restore", chain, height });
     this.stops = this.stops.filter((stop) => stop.shard !== chain || stop.height <= height);

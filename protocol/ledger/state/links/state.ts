@@ -8,6 +8,7 @@ import { buildMerkleTree, hashChunks, type MerkleTree, mixedRoot, treeRoot } fro
 import { digest } from "../../../consensus/types.ts";
 import { canonicalJson } from "../../canonical-json.ts";
 import { packedShareSchema } from "../share-limits.ts";
+import { hubIdSchema, maxOrderingHubs, movedBySchema } from "./homes.ts";
 import { homeNameSchema, type Peer, peerSchema, type Shard, shardNameSchema } from "./peer.ts";
 
 /** Bounds of a linked chain. With them a packet fits a batch. */
@@ -32,15 +33,23 @@ const departures = z
 export type Departures = z.output<typeof departures>;
 
 /** The first step of a bank's newest move, which a shard knows and its hub does not: the bank's `moves` after it. */
-const lostMove = z.strictObject({
-  moves: z.int32().refine((moves) => moves % 2 === 1),
-  home: homeNameSchema,
-  from: homeNameSchema,
-});
+const lostMove = z
+  .strictObject({
+    moves: z.int32().refine((moves) => moves % 2 === 1),
+    movedBy: movedBySchema,
+    home: homeNameSchema,
+    from: homeNameSchema,
+  })
+  .refine(
+    ({ moves, movedBy }) =>
+      movedBy.at(-1)?.[1] === moves && movedBy.every(([, last], i) => last > (movedBy[i - 1]?.[1] ?? 0)),
+  );
 export type LostMove = z.output<typeof lostMove>;
 /** By the bank's index. */
 const lostMoves = z.record(index, lostMove).refine((banks) => Object.keys(banks).length <= maxLinkedInstitutions);
 export type LostMoves = z.output<typeof lostMoves>;
+
+const formerHubs = z.array(hubIdSchema).max(maxOrderingHubs);
 
 export const governorsSchema = z.strictObject({
   threshold: z.int().min(1),
@@ -57,9 +66,7 @@ const rosterPart = z.strictObject({ count, owners: hashSchema });
 const lost = z.strictObject({
   size: rosterSize,
   first: rosterSize,
-  banks: z
-    .array(z.strictObject({ bic: z.string().regex(/^[A-Z0-9]{11}$/), home: homeNameSchema.optional() }))
-    .max(maxLostRows),
+  banks: z.array(z.strictObject({ bic: z.string().regex(/^[A-Z0-9]{11}$/), home: homeNameSchema })).max(maxLostRows),
   /** Each is a BIC, a currency and a name, with spaces between them. */
   accounts: z.array(z.string().regex(/^[A-Z0-9]{11} [A-Z]{3} [A-Za-z0-9-]{0,34}$/)).max(maxLostRows),
 });
@@ -87,6 +94,8 @@ export const outboxSchema = z.strictObject({
   heard: z.literal(true).optional(),
   /** From a restored hub that awaits its shards: its totals may lack money and debts that they will send again. */
   unsure: z.literal(true).optional(),
+  /** From a restored hub. */
+  formerHubs: formerHubs.optional(),
 });
 export type Outbox = z.output<typeof outboxSchema>;
 
@@ -169,6 +178,11 @@ export const linksSchema = z.strictObject({
   awaitsHub: z.literal(true).optional(),
   /** Present after a restore of the hub, until no link recovers. */
   awaitsShards: z.literal(true).optional(),
+  /**
+   * The hub that the restored one continues, and those before it for whose lost moves that one still waited. Their moves
+   * can be repeated until the wait ends. A shard has those of the hub that last let it pay.
+   */
+  formerHubs: formerHubs.optional(),
 });
 export type Links = z.output<typeof linksSchema>;
 
@@ -202,9 +216,11 @@ export function withShards(links: Links, names: readonly string[], own: Pick<Pee
 
 /**
  * A restored shard reads the whole directory again, because a correction may have changed its copy. A restored hub has
- * to hear from each shard what it has lost.
+ * to hear from each shard what it has lost. `former`: `hubIdOf` the chain that is restored.
  */
-export function restoredLinks(links: Links): Links {
+export function restoredLinks(links: Links, former: string): Links {
+  const awaited = links.awaitsShards ? (links.formerHubs ?? []) : [];
+  const formerHubs = links.shard ? undefined : [...awaited, former].slice(-maxOrderingHubs);
   const all = links.all.map((link): Link => {
     if (link.retired) return link;
     const outbox = {
@@ -212,13 +228,14 @@ export function restoredLinks(links: Links): Links {
       ahead: undefined,
       heard: undefined,
       unsure: links.shard ? undefined : (true as const),
+      formerHubs,
     };
     const atHub = !links.shard && ({ unheard: true, lost: undefined, ahead: undefined } as const);
     return { ...link, ...atHub, recovering: true, outbox };
   });
   return links.shard
     ? { ...links, all, awaitsHub: true, copy: undefined, governors: undefined }
-    : { ...links, all, awaitsShards: openLinks(links).length > 0 || undefined };
+    : { ...links, all, formerHubs, awaitsShards: openLinks(links).length > 0 || undefined };
 }
 
 /** Returns the links that are not retired. */

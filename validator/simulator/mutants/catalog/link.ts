@@ -4,6 +4,7 @@ import type { Mutant } from "../types.ts";
 const folder = "protocol/ledger/links";
 const file = "protocol/ledger/links/links.test.ts";
 const debts = "protocol/ledger/links/debts.test.ts";
+const givenUp = "protocol/ledger/links/given-up.test.ts";
 
 /** Returns a mutant that lets some order of moves and restores break the banks' books. */
 const foundInOrder = (name: string, title: string, source: string, search: string, replace: string): Mutant => ({
@@ -52,7 +53,31 @@ export const linkMutants: readonly Mutant[] = [
     name: "links: a hub that has paid again takes a shard with a lost move",
     breaks: "a bank pays nothing twice",
     edits: [{ file: `${folder}/judgement.ts`, search: " || checkReport(state, taken.link, outbox)", replace: "" }],
-    test: { file: "protocol/ledger/links/way-back.test.ts", title: "takes nothing from that shard" },
+    test: { file: givenUp, title: "is refused with the report" },
+  },
+  {
+    name: "links: moves are told apart by their numbers alone",
+    breaks: "a bank pays nothing twice",
+    edits: [
+      {
+        file: "protocol/ledger/state/links/homes.ts",
+        search: "later.find(([, moves]) => moves >= newest)?.[0] !== hub",
+        replace: "later.every(([, moves]) => moves < newest)",
+      },
+    ],
+    test: { file: givenUp, title: "the bank has moved as often again" },
+  },
+  {
+    name: "links: a second restore waits for the moves that the first gave up",
+    breaks: "a bank pays nothing twice",
+    edits: [
+      {
+        file: "protocol/ledger/state/links/state.ts",
+        search: "links.awaitsShards ? (links.formerHubs ?? []) : []",
+        replace: "links.formerHubs ?? []",
+      },
+    ],
+    test: { file: givenUp, title: "the hub is restored again" },
   },
   {
     name: "links: a packet that was held back renews the directory",

@@ -101,7 +101,7 @@ test("every refusal is named and counted", async () => {
   expect(written[0]).not.toHaveProperty("principal");
   const { text: metrics } = await served.gateway.metrics.scrape();
   expect(metrics.match(/(?<=^gateway_access_refusals_total\{kind=).*/gm)?.join()).toBe(
-    '"connection"} 1,"certificate"} 1,"permission"} 6,"quota"} 1',
+    '"connection"} 1,"certificate"} 1,"permission"} 6,"quota"} 1,"unconfirmed"} 0',
   );
 });
 

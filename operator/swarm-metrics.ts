@@ -95,7 +95,7 @@ export function updateSwarmMetrics(
       const deadlines = inactive
         ? []
         : [...(certificates?.deadlines(swarm) ?? []), ...siteDeadlines(directory?.(swarm))];
-      for (const { labels, value } of deadlineSamples(deadlines))
+      for (const { labels, value } of deadlineSamples(deadlines, Date.now()))
         metrics.set("deadline_timestamp_seconds", { swarm, ...labels }, value);
       if (!inactive) updateSiteMetrics(metrics, swarm, read.status);
       if (!inactive) updateZoneMetrics(metrics, swarm, reports(swarm), read.status.seats);

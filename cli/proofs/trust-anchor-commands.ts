@@ -89,7 +89,8 @@ export function showAnchor(
     // An anchor that is lost must raise the alert too, so this prints a deadline in any case.
     const party = read.kind === "failed" ? "" : read.genesis.chainName;
     const until = read.kind === "failed" ? 0 : expiryOf(read.genesis.anchor, clockOf(options));
-    for (const line of deadlineLines([{ kind: "trust-anchor", party, name: basename(file), until }])) output.line(line);
+    const deadline = { kind: "trust-anchor", party, name: basename(file), until } as const;
+    for (const line of deadlineLines([deadline], Date.now())) output.line(line);
     return exitCodes.ok;
   }
   if (read.kind === "failed") return output.fail(read.code, read.reason);

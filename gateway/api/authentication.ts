@@ -20,6 +20,7 @@ import type { Principal } from "../../protocol/ledger/state/institutions/access.
 import { isUnavailable } from "../chain/chains.ts";
 import type { Directory } from "../chain/participant-directory.ts";
 import { normalizeBic } from "../iso20022/field-validation.ts";
+import type { Uncovered } from "../revocation/lists.ts";
 import { outsideZoneError } from "../runtime/config.ts";
 import type { ClientInstitution } from "../submission/attempt.ts";
 import { noteCaller } from "./deadlines.ts";
@@ -47,6 +48,8 @@ export interface Refusal {
   readonly caller?: Caller;
   /** Set on a 503 which means that the caller's certificate may have been revoked. */
   readonly isAccessLost?: true;
+  /** Present if that is for want of a revocation list. */
+  readonly list?: Uncovered["labels"];
 }
 
 export const refuse = (status: Refusal["status"], reason: string): Refusal => ({ kind: "refused", status, reason });
@@ -121,8 +124,8 @@ function authenticate(
   if (unconfirmed) return unconfirmed;
   // A bank whose list cannot be had must still be able to name another address.
   if (isAboutPolicy(operation)) return caller;
-  const unknown = certificate && whyMayBeRevoked(gateway, directory, index, certificate);
-  if (unknown) return lostAccess(unknown);
+  const unknown = certificate && whyMayBeRevoked(gateway, directory, caller, certificate);
+  if (unknown) return { ...lostAccess(unknown.reason), list: unknown.labels };
   const { readingRefusal } = institution.permit();
   if (readingRefusal !== undefined) return refuse(503, readingRefusal);
   const outside = outsideZoneError(gateway.config, institution.zone);
@@ -151,11 +154,16 @@ function unrevokedGrants({ revocationLists }: GatewayContext, directory: Directo
     : grants.filter((grant) => revoked.every(({ institution }) => institution !== grant.institution));
 }
 
-function whyMayBeRevoked(gateway: GatewayContext, directory: Directory, bank: number, certificate: ClientCertificate) {
+function whyMayBeRevoked(
+  gateway: GatewayContext,
+  directory: Directory,
+  caller: Caller,
+  certificate: ClientCertificate,
+) {
   const now = Date.now();
   const grants = indexOf(directory).grantsOf(certificate);
-  const own = grants.filter((grant) => grant.institution === bank && isInForce(grant, now));
-  return gateway.revocationLists.whyUnknown(own, certificate, now);
+  const own = grants.filter((grant) => grant.institution === caller.index && isInForce(grant, now));
+  return gateway.revocationLists.whyUnknown(caller.institution.bic, own, certificate, now);
 }
 
 const isGrant = (identity: Identity): identity is Grant => "until" in identity;

@@ -5,7 +5,7 @@ import { type ClientCertificate, type Grant, parseAuthority } from "../../protoc
 import type { Directory } from "../chain/participant-directory.ts";
 import { RULES_CHECKED_UNTIL } from "../iso20022/built-in-releases.ts";
 import type { GatewayConfig } from "../runtime/config.ts";
-import { signerValidity } from "../runtime/header-certificates.ts";
+import { signerDeadlines } from "../runtime/header-certificates.ts";
 import type { Metrics } from "../runtime/metrics.ts";
 
 const accessOf = (directory: Directory | undefined, bic: string) =>
@@ -16,10 +16,8 @@ export function deadlinesOfBanks(config: GatewayConfig, directory: () => Directo
   const { institutions, schemeReleases } = config;
   const until = Date.parse(schemeReleases?.checkedUntil ?? RULES_CHECKED_UNTIL) || 0;
   const rules: Deadline = { kind: "scheme-rules", party: "", name: "checkedUntil", until };
-  const signers = institutions.flatMap(({ bic, signedHeaders }): Deadline[] =>
-    signedHeaders
-      ? [{ kind: "header-signer", party: bic, name: "signedHeaders", ...signerValidity(signedHeaders) }]
-      : [],
+  const signers = institutions.flatMap(({ bic, signedHeaders }) =>
+    signedHeaders ? signerDeadlines(bic, signedHeaders) : [],
   );
   function ofBank({ bic: party, screening }: GatewayConfig["institutions"][number]): Deadline[] {
     const authorities = (accessOf(directory(), party)?.authorities ?? []).map((authority): Deadline => {

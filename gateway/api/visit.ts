@@ -3,7 +3,7 @@ import { hash } from "node:crypto";
 import type { Socket } from "node:net";
 import { type Source, sourceOf } from "../../lib/security-log/lines.ts";
 import type { ClientCertificate } from "../../protocol/bank-certificates.ts";
-import { type Caller, certificateOf, holderOf, type Refusal } from "./authentication.ts";
+import { type Caller, certificateOf, holderOf, type Refusal, reauthenticate } from "./authentication.ts";
 import type { GatewayContext } from "./handler-context.ts";
 
 /** The label of each status that is a refusal, in `gateway_access_refusals_total`. */
@@ -27,6 +27,7 @@ export class Visit {
   readonly #gateway: GatewayContext;
   readonly #connection: Connection;
   #caller: Caller | undefined;
+  #refusal: Refusal | undefined;
   #source: Source | undefined;
 
   /** The socket must be open, or it no longer tells its address and certificate. */
@@ -43,13 +44,17 @@ export class Visit {
   /** Takes the result of `admit`. */
   identify(admitted: Caller | Refusal): void {
     this.#caller = admitted.kind === "refused" ? admitted.caller : admitted;
+    this.#refusal = admitted.kind === "refused" ? admitted : undefined;
   }
 
   /** `status`: as in HTTP. `detail` is kept only for a refusal: that of another answer may quote a document. */
   answered(status: number, detail?: string): void {
-    const kind = REFUSALS[status];
+    const lost = status === 503 ? this.#lostAccess(detail) : undefined;
+    const kind = lost ? "unconfirmed" : REFUSALS[status];
     const { operation } = this;
-    if (kind) this.#gateway.metrics.gateway_access_refusals_total.inc({ kind });
+    const { metrics } = this.#gateway;
+    if (kind) metrics.gateway_access_refusals_total.inc({ kind });
+    if (lost?.list) metrics.gateway_revocation_list_refusals_total.inc(lost.list);
     const outcome = kind ? "refused" : "answered";
     this.#gateway.security.record(this.#describe(), { outcome, operation, status, reason: kind && detail });
   }
@@ -69,6 +74,15 @@ export class Visit {
   decided(id: string | undefined, status: number): void {
     if (id === undefined || (status >= 400 && status < 500) || !/^[0-9a-f]{32}$/.test(id)) return;
     this.#gateway.security.submitted(this.#describe(), this.operation, id);
+  }
+
+  /**
+   * Returns the refusal behind a 503, if that was given because the certificate may have been revoked. A caller that was
+   * admitted is checked again, since an open request or stream can end for the same reason.
+   */
+  #lostAccess(detail: string | undefined): Refusal | undefined {
+    const refusal = this.#refusal ?? (this.#caller && reauthenticate(this.#gateway, this.#caller));
+    return refusal?.isAccessLost && refusal.reason === detail ? refusal : undefined;
   }
 
   #describe(): Source {

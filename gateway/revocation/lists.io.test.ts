@@ -55,8 +55,13 @@ async function setUp() {
         const pattern = new RegExp(`gateway_revocation_list_${name}\\{bic="${of}",authority="ca"\\} (.+)`);
         return pattern.exec((await gateway.metrics.scrape()).text)?.[1];
       },
-      async name(revocationLists: string[] | undefined, certificate = own.cert, name = "ca") {
-        const authorities = [{ name, certificate, ...(revocationLists && { revocationLists }) }];
+      async refusals(cause: string, of: string = bic) {
+        const { values } = await gateway.metrics.gateway_revocation_list_refusals_total.get();
+        return values.find(({ labels }) => labels.bic === of && labels.authority === "ca" && labels.cause === cause)
+          ?.value;
+      },
+      async name(revocationLists: string[], certificate = own.cert, name = "ca") {
+        const authorities = [{ name, certificate, revocationLists }];
         await swarm.govern({ kind: "grant-access", bic, authorities });
         await catchUp(gateway, swarm);
       },
@@ -72,7 +77,7 @@ describe.skipIf(!hasOpenssl)("revocation lists (need openssl)", () => {
   test("a listed certificate loses its open connections, and no older or forged list brings it back", async () => {
     const { own, rivals, server, start } = await setUp();
     const [stolen, successor, before] = [own.issue("payments"), own.issue("payments"), server.answer];
-    const { open, grpcPort, isReady, logs, name, quotas, gauge } = await start();
+    const { open, grpcPort, isReady, logs, name, quotas, gauge, refusals } = await start();
     await until(isReady);
     const thief = open(stolen);
     expect(await statusOf(thief)).toBe(200);
@@ -91,7 +96,7 @@ describe.skipIf(!hasOpenssl)("revocation lists (need openssl)", () => {
     server.answer = before;
     await logs("older than");
     await soon(() => gauge("current")).toBe("0");
-    await name(undefined);
+    await name([server.url]);
     const moved = await serveList(before);
     expect(await statusOf(thief)).toBe(403);
     await name([moved.url]);
@@ -103,6 +108,7 @@ describe.skipIf(!hasOpenssl)("revocation lists (need openssl)", () => {
 
     await name([]);
     await soon(() => gauge("current")).toBeUndefined();
+    expect(await refusals("missing")).toBeUndefined();
   });
 
   test("the last list outlasts its server by a week, and then only its own bank is refused", async () => {
@@ -130,13 +136,14 @@ describe.skipIf(!hasOpenssl)("revocation lists (need openssl)", () => {
     const waiting = Promise.withResolvers<ServerResponse>();
     rivalsServer.answer = waiting.resolve;
     const rivalsOnly = [`${rival}:${rivalsServer.url}`, `${rival}:${server.url}`];
-    const { gateway, open, isReady, gauge, name } = await start(rivalsOnly);
+    const { gateway, open, isReady, gauge, name, refusals } = await start(rivalsOnly);
     const response = await waiting.promise;
     expect(isReady()).toBe(false);
     response.end(rivals.list());
     await until(isReady);
     const [system, other] = [open(own.issue("payments")), open(rivals.issue("rival"))];
     expect([await statusOf(system), await statusOf(other), server.requests]).toEqual([503, 200, 0]);
+    expect([await refusals("missing"), await refusals("distribution-point")]).toEqual([1, 0]);
     expect(await statusOf(system, `/institutions/${bic}/policy`)).toBe(200);
     await soon(() => gauge("end_timestamp_seconds")).toBe("0");
     expect(gateway.revocationLists.unreached()).toEqual([expect.stringContaining(`not allow this address for ${bic}`)]);
@@ -170,7 +177,7 @@ describe.skipIf(!hasOpenssl)("revocation lists (need openssl)", () => {
     const statuses = () => Promise.all([stolen, successor].map((each) => statusOf(open(each))));
     server.answer = before;
     await logs("older than");
-    await name(undefined, own.renew());
+    await name([server.url], own.renew());
     expect(await statuses()).toEqual([403, 200]);
 
     // Both names vouch for each certificate, and only the second names a list.
@@ -197,5 +204,24 @@ describe.skipIf(!hasOpenssl)("revocation lists (need openssl)", () => {
     const rounds = server.requests;
     await until(() => server.requests > rounds + 1);
     expect(elsewhere.requests).toBe(0);
+  });
+
+  test("a list that stops covering a bank's certificates is current, so each refusal is counted and logged", async () => {
+    const { own, server, start } = await setUp();
+    const { open, grpcPort, isReady, logged, quotas, gauge, refusals } = await start();
+    await until(isReady);
+    const system = own.issue("payments");
+    const { status } = openFeed(open(system, grpcPort), Feed.REPORTS);
+    await until(() => quotas.waiting.used === 1);
+    expect(await refusals("distribution-point")).toBe(0);
+    server.answer = own.list("", `issuingDistributionPoint = critical,@point\n[point]\nfullname = URI:${server.url}`);
+    expect([await status, await statusOf(open(system))]).toEqual([Code.Unavailable, 503]);
+    await soon(() => gauge("current")).toBe("1");
+    expect([await refusals("distribution-point"), await refusals("distribution-point", rival)]).toEqual([2, 0]);
+    const line = { status: 503, bank: bic, reason: expect.stringContaining("ca is for another distribution point") };
+    expect(logged.filter(({ outcome }) => outcome === "refused")).toMatchObject([
+      { ...line, operation: expect.stringContaining("gRPC") },
+      { ...line, operation: "GET /institutions" },
+    ]);
   });
 });

@@ -30,6 +30,15 @@ interface Entry {
 /** A bank, and the authority through which it vouches for a certificate. */
 type Voucher = Pick<Grant, "institution" | "authority">;
 
+const CAUSES = ["missing", "distribution-point"] as const;
+
+/** Why no list says whether a certificate is revoked. */
+export interface Uncovered {
+  readonly reason: string;
+  /** Those of `gateway_revocation_list_refusals_total`. */
+  readonly labels: Entry["labels"] & { readonly cause: (typeof CAUSES)[number] };
+}
+
 const TICK_MS = 250;
 
 /** A certificate is parsed once for its connection, and not for each request. */
@@ -65,23 +74,33 @@ export class RevocationLists {
 
   /**
    * Returns why the certificate could be revoked although no list has it; undefined if it cannot. `now`: ms. `grants`:
-   * all of one bank. It may have one authority under two names, and then the list of either counts for both.
+   * all of the bank `bic`. It may have one authority under two names, and then the list of either counts for both.
    */
-  whyUnknown(grants: readonly Voucher[], certificate: ClientCertificate, now: number): string | undefined {
+  whyUnknown(
+    bic: string,
+    grants: readonly Voucher[],
+    certificate: ClientCertificate,
+    now: number,
+  ): Uncovered | undefined {
     const listed = grants.filter(({ authority }) => authority?.revocationLists?.length);
-    const reasons = listed.map((grant) => this.#whyNotCovered(grant, certificate, now));
-    return reasons.includes(undefined) ? undefined : reasons[0];
+    const gaps = listed.map((grant) => this.#whyNotCovered(bic, grant, certificate, now));
+    return gaps.includes(undefined) ? undefined : gaps[0];
   }
 
-  #whyNotCovered(grant: Voucher, certificate: ClientCertificate, now: number): string | undefined {
-    const name = grant.authority?.name;
+  #whyNotCovered(bic: string, grant: Voucher, certificate: ClientCertificate, now: number): Uncovered | undefined {
+    const authority = grant.authority!.name;
     const followed = this.#followedFor(grant);
     if (!followed || now > followed.end)
-      return `this gateway has no usable revocation list of the authority ${name}: check that the list is published and current, or ask those who run the gateway`;
+      return {
+        reason: `this gateway has no usable revocation list of the authority ${authority}: check that the list is published and current, or ask those who run the gateway`,
+        labels: { bic, authority, cause: "missing" },
+      };
     const scope = followed.list?.scope;
-    return scope === undefined || pointsIn(certificate).some((point) => scope.includes(point))
-      ? undefined
-      : `the revocation list of the authority ${name} is for another distribution point than this certificate's`;
+    if (scope === undefined || pointsIn(certificate).some((point) => scope.includes(point))) return undefined;
+    return {
+      reason: `the revocation list of the authority ${authority} is for another distribution point than this certificate's`,
+      labels: { bic, authority, cause: "distribution-point" },
+    };
   }
 
   /**
@@ -163,12 +182,15 @@ export class RevocationLists {
       if (this.#entries.has(key)) continue;
       metrics.gateway_revocation_list_current.remove(labels);
       metrics.gateway_revocation_list_end_timestamp_seconds.remove(labels);
+      for (const cause of CAUSES) metrics.gateway_revocation_list_refusals_total.remove({ ...labels, cause });
     }
     return this.#entries;
   }
 
   #follow(labels: Entry["labels"], authority: X509Certificate): FollowedList {
-    const { config, log, signal } = this.#options;
+    const { config, log, metrics, signal } = this.#options;
+    // Prometheus sees no increase in a series that begins with its first refusal.
+    for (const cause of CAUSES) metrics.gateway_revocation_list_refusals_total.inc({ ...labels, cause }, 0);
     const source = {
       bic: labels.bic,
       isAllowed: (url: string) => isAllowed(this.endpoints, labels.bic, url),

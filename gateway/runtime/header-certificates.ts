@@ -2,7 +2,8 @@
 
 import { X509Certificate } from "node:crypto";
 import type { Logger } from "pino";
-import { lastToExpire } from "../../lib/service/certificate-deadlines.ts";
+import { trustedDeadline } from "../../lib/service/certificate-deadlines.ts";
+import { type Deadline, unreadable } from "../../lib/service/deadlines.ts";
 import { SIGNATURE_FORMS, type VerifySignature } from "../iso20022/signature/forms.ts";
 import type { GatewayConfig } from "./config.ts";
 
@@ -37,5 +38,9 @@ export async function loadVerifier(settings: SignedHeaders, log: Logger, now: ()
   return (document) => verifySignedDocument(document, SIGNATURE_FORMS[settings.form], certificates, now());
 }
 
-/** Returns the validity of the usable certificate that lasts longest, since any one of them can sign. */
-export const signerValidity = (settings: SignedHeaders) => lastToExpire(usableCertificates(settings));
+/** Returns the deadline of each certificate, since the bank may sign with any. Those that are unusable have expired. */
+export function signerDeadlines(bic: string, settings: SignedHeaders): Deadline[] {
+  const holder = { kind: "header-signer", party: bic, name: "signedHeaders" } as const;
+  const deadlines = usableCertificates(settings).map((certificate) => trustedDeadline(holder, certificate));
+  return deadlines.length < settings.certificates.length ? [...deadlines, { ...holder, ...unreadable }] : deadlines;
+}

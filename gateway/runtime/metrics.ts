@@ -31,8 +31,8 @@ export const metricTable = {
   },
   gateway_access_refusals_total: {
     type: "counter",
-    help: "Refusals in the security log: of a TLS connection, of a certificate (401), of a permission (403), for a quota (429)",
-    labels: { kind: ["connection", "certificate", "permission", "quota"] },
+    help: "Refusals in the security log: of a TLS connection, of a certificate (401), of a permission (403), for a quota (429), of a certificate that may have been revoked (503)",
+    labels: { kind: ["connection", "certificate", "permission", "quota", "unconfirmed"] },
   },
   gateway_security_log_failing_seconds: {
     type: "gauge",
@@ -140,6 +140,11 @@ export const metricTable = {
     type: "gauge",
     help: "When that list stops counting, and the authority's certificates get 503; 0 without a list",
     labels: { bic: "open", authority: "open" },
+  },
+  gateway_revocation_list_refusals_total: {
+    type: "counter",
+    help: "Requests that got 503 because the authority's list is missing, or is for another distribution point than the certificate's",
+    labels: { bic: "open", authority: "open", cause: ["missing", "distribution-point"] },
   },
   gateway_settled_height: {
     type: "gauge",

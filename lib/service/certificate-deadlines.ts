@@ -1,5 +1,5 @@
 /** The deadlines of certificates: of those that a program holds, and of those that it sees in handshakes. */
-import type { X509Certificate } from "node:crypto";
+import { hash, type X509Certificate } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import type { TLSSocket } from "node:tls";
 import { leadsTo, parsePemCertificates, presentedChain } from "../net/site-tls.ts";
@@ -30,16 +30,21 @@ export function chainDeadlines(holder: Holder, { cert, ca = "" }: { cert: string
   return chain.map((certificate) => ({ ...holder, ...validityOf(certificate) }));
 }
 
-/** Returns the deadlines of a bundle of authorities, PEM. Of several with one subject, the last to expire counts. */
-export function bundleDeadlines(holder: Holder, bundle: string): Deadline[] {
-  const bySubject = Map.groupBy(parsePemCertificates(bundle), ({ subject }) => subject);
-  if (bySubject.size === 0) return [{ ...holder, ...unreadable }];
-  return [...bySubject.values()].map((same) => ({ ...holder, ...lastToExpire(same) }));
+/**
+ * Returns the deadline of one of several trusted certificates. It counts until it is removed, because a successor beside
+ * it does not show that anybody has switched. Its name ends with the start of its SHA-256 fingerprint, so that it hides
+ * no other, and a silence of its alert does not pass to the next.
+ */
+export function trustedDeadline(holder: Holder, certificate: X509Certificate): Deadline {
+  const name = `${holder.name}/${hash("sha256", certificate.raw).slice(0, 8)}`;
+  return { ...holder, name, ...validityOf(certificate) };
 }
 
-/** Returns the validity of the certificate that lasts longest; `unreadable` if there is none. */
-export const lastToExpire = (certificates: readonly X509Certificate[]): Validity =>
-  certificates.map(validityOf).reduce<Validity>((a, b) => (b.until > a.until ? b : a), unreadable);
+/** Returns the deadline of each authority in a bundle, PEM. */
+export function bundleDeadlines(holder: Holder, bundle: string): Deadline[] {
+  const deadlines = parsePemCertificates(bundle).map((certificate) => trustedDeadline(holder, certificate));
+  return deadlines.length > 0 ? deadlines : [{ ...holder, ...unreadable }];
+}
 
 /** Returns the deadlines of a mounted Secret's certificates, named by their keys. A key that it lacks has none. */
 export function secretDeadlines(owner: Omit<Holder, "name">, folder: string, keys: readonly string[]): Deadline[] {

@@ -12,7 +12,7 @@ const lasting = (days: number, more: Partial<Deadline> = {}): Deadline => ({
   until: days * day,
   ...more,
 });
-const daysOf = (...deadlines: Deadline[]) => deadlineSamples(deadlines).map(({ value }) => value / 86_400);
+const daysOf = (...deadlines: Deadline[]) => deadlineSamples(deadlines, 0).map(({ value }) => value / 86_400);
 
 test("the notice is weeks, but begins only after an issuer would have renewed a short-lived certificate", () => {
   expect(daysOf(lasting(365))).toEqual([335, 358, 365]);
@@ -23,14 +23,36 @@ test("the notice is weeks, but begins only after an issuer would have renewed a 
 test("a party with a thousand deadlines gets six series, and hides neither its most urgent one nor another's", () => {
   const many = Array.from({ length: 1_000 }, (_, at) => lasting(400 + at, { name: `system-${at}` }));
   const brief = lasting(380, { name: "brief", from: 379 * day });
-  const samples = deadlineSamples([...many, brief, lasting(5_000, { party: "B" })]);
+  const samples = deadlineSamples([...many, brief, lasting(5_000, { party: "B" })], 0);
   expect(samples).toHaveLength(9);
   const names = new Set(samples.map(({ labels }) => `${labels.party} ${labels.name}`));
   expect([...names]).toEqual(["A system-0", "A brief", "B payments"]);
 });
 
+const namesOn = (today: number, deadlines: readonly Deadline[]) =>
+  new Set(deadlineSamples(deadlines, today * day).map(({ labels }) => labels.name));
+
+test("a certificate that is left to expire hides none that is due, nor the next", () => {
+  const all = [
+    lasting(365, { name: "legacy" }),
+    lasting(366),
+    lasting(500, { name: "next" }),
+    lasting(600, { name: "later" }),
+  ];
+  for (const today of [340, 360, 370]) expect(namesOn(today, all)).toEqual(new Set(["legacy", "payments", "next"]));
+});
+
+test("a thousand that are due have a bounded number of series, and each has them when it reaches a stage", () => {
+  const many = Array.from({ length: 1_000 }, (_, at) => lasting(400 + at / 8, { name: `system-${at}` }));
+  for (const today of [420, 443, 450]) {
+    const names = namesOn(today, many);
+    expect(names.size).toBe(33);
+    expect(names).toContain("system-400");
+  }
+});
+
 test("a name cannot break out of its label", () => {
-  expect(deadlineLines([lasting(1, { name: 'a"\n\\' })]).at(-1)).toContain('name="a\\"\\n\\\\",stage');
+  expect(deadlineLines([lasting(1, { name: 'a"\n\\' })], 0).at(-1)).toContain('name="a\\"\\n\\\\",stage');
 });
 
 test("a chain has the deadlines of its leaf, its intermediate and its root, and of no other authority", async () => {
@@ -41,6 +63,16 @@ test("a chain has the deadlines of its leaf, its intermediate and its root, and 
   const untils = [leaf, intermediate, root].map((each) => new X509Certificate(each.cert).validToDate.getTime());
   expect(chainDeadlines(holder, { cert, ca: `${other.cert}\n${root.cert}` }).map(({ until }) => until)).toEqual(untils);
   expect(chainDeadlines(holder, { cert, ca: other.cert })).toHaveLength(2);
+});
+
+test("each authority of a bundle has a deadline and a name of its own, even beside a successor with its subject", async () => {
+  const both = [await makeAuthority("CN=root"), await makeAuthority("CN=root")];
+  const expected = both.map(({ cert }) => {
+    const { fingerprint256, validToDate } = new X509Certificate(cert);
+    const start = fingerprint256.replaceAll(":", "").toLowerCase().slice(0, 8);
+    return { name: `payments/${start}`, until: validToDate.getTime() };
+  });
+  expect(bundleDeadlines(holder, both.map(({ cert }) => cert).join("\n"))).toMatchObject(expected);
 });
 
 test("what is unreadable has expired", () => {

@@ -55,10 +55,16 @@ export interface Deadline extends Validity {
   readonly name: string;
 }
 
+const stages = ["due", "urgent", "expiry"] as const;
+type Stage = (typeof stages)[number];
+
+/** How many of the names that have reached a stage are reported for it, of each kind and party. */
+const maxPastNames = 10;
+
 export const deadlineMetric = {
   type: "gauge",
-  labels: { kind: "open", party: "open", name: "open", stage: ["due", "urgent", "expiry"] },
-  help: "When the renewal of a certificate, authority or anchor is due, when it is urgent, and when that expires (docs/operations/upkeep.md). At most two names for each kind and party.",
+  labels: { kind: "open", party: "open", name: "open", stage: stages },
+  help: `When the renewal of a certificate, authority or anchor is due, when it is urgent, and when that expires (docs/operations/upkeep.md). For each kind, party and stage, it has the next name to reach the stage, and the last ${maxPastNames} that have.`,
 } as const satisfies MetricDefinition;
 
 /**
@@ -72,21 +78,35 @@ function stagesOf({ kind, from = Number.NEGATIVE_INFINITY, until }: Deadline) {
   return { due: before(warnDays, 1 / 4), urgent, expiry: until };
 }
 
+/** Returns the times of each name. The parts of one chain share a name, which then has the earliest time of each stage. */
+const timesByName = (deadlines: readonly Deadline[]) =>
+  Array.from(
+    Map.groupBy(deadlines, ({ name }) => name),
+    ([name, parts]) => {
+      const staged = parts.map(stagesOf);
+      const first = (stage: Stage) => Math.min(...staged.map((part) => part[stage]));
+      return { name, due: first("due"), urgent: first("urgent"), expiry: first("expiry") };
+    },
+  );
+
 /**
- * Returns the series of `deadlineMetric`, in seconds. Of each kind and party only the first to fall due and the first to
- * become urgent have any, so no party can make them many, or hide another's.
+ * Returns the series of `deadlineMetric`, in seconds. `now`: ms since the Unix epoch. Each kind and party has its own
+ * bound, so no party can make them many, or hide another's. The newest to reach a stage are kept, so whatever is left to
+ * expire cannot keep the next from raising its alerts.
  */
-export function deadlineSamples(deadlines: readonly Deadline[]) {
+export function deadlineSamples(deadlines: readonly Deadline[], now: number) {
   const groups = Map.groupBy(deadlines, ({ kind, party }) => `${kind} ${party}`);
   return [...groups.values()].flatMap((group) => {
-    const staged = group.map((deadline) => ({ ...deadline, ...stagesOf(deadline) }));
-    const firstOf = (stage: "due" | "urgent") => staged.reduce((a, b) => (b[stage] < a[stage] ? b : a));
-    const pressing = [firstOf("due"), ...[firstOf("urgent")].filter(({ urgent }) => Number.isFinite(urgent))];
-    // The parts of one chain share a name, which then has the earliest time of each stage.
-    return [...Map.groupBy(pressing, ({ name }) => name)].flatMap(([name, parts]) =>
-      deadlineMetric.labels.stage.flatMap((stage) => {
-        const { kind, party } = parts[0]!;
-        const value = Math.floor(Math.min(...parts.map((part) => part[stage])) / 1_000);
+    const { kind, party } = group[0]!;
+    const named = timesByName(group);
+    const reported = stages.flatMap((stage) => {
+      const inOrder = named.filter((times) => Number.isFinite(times[stage])).sort((a, b) => a[stage] - b[stage]);
+      const past = inOrder.filter((times) => times[stage] <= now).length;
+      return inOrder.slice(Math.max(0, past - maxPastNames), past + 1);
+    });
+    return [...new Set(reported)].flatMap(({ name, ...times }) =>
+      stages.flatMap((stage) => {
+        const value = Math.floor(times[stage] / 1_000);
         return Number.isFinite(value) ? { labels: { kind, party, name, stage }, value: Math.max(0, value) } : [];
       }),
     );
@@ -94,10 +114,10 @@ export function deadlineSamples(deadlines: readonly Deadline[]) {
 }
 
 /** Returns the metric's lines in Prometheus' text format. */
-export function deadlineLines(deadlines: readonly Deadline[]): string[] {
+export function deadlineLines(deadlines: readonly Deadline[], now: number): string[] {
   const name = "deadline_timestamp_seconds";
   const quoted = (text: string) => `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
-  const lines = deadlineSamples(deadlines).map(({ labels, value }) => {
+  const lines = deadlineSamples(deadlines, now).map(({ labels, value }) => {
     const pairs = Object.entries(labels).map(([label, text]) => `${label}=${quoted(text)}`);
     return `${name}{${pairs.join(",")}} ${value}`;
   });
@@ -109,5 +129,5 @@ export const withDeadlines =
   (scrape: Scrape, list: () => readonly Deadline[]): Scrape =>
   async () => {
     const { contentType, text } = await scrape();
-    return { contentType, text: `${text}\n${deadlineLines(list()).join("\n")}\n` };
+    return { contentType, text: `${text}\n${deadlineLines(list(), Date.now()).join("\n")}\n` };
   };

@@ -223,6 +223,15 @@ max by (swarm, seat) (${of("signing_record_outdated")}) > 0`,
       "A gateway has no revocation list of that authority, or its last one is about to end. Other banks are served.",
   },
   {
+    alert: "RevocationListMismatch",
+    severity: "critical",
+    // Only a caller shows this fault, and it never passes by itself. So one refusal pages.
+    expr: `sum by (swarm, bic, authority) (increase(${of("gateway_revocation_list_refusals_total", { cause: "distribution-point" })}[15m])) > 0`,
+    forMinutes: 1,
+    summary: `Certificates of {{ $labels.authority }} at {{ $labels.bic }} get 503 in ${swarm}: its list does not cover them`,
+    description: "The revocation list names a distribution point that they do not. Other banks are served.",
+  },
+  {
     alert: "CallersRefused",
     severity: "warning",
     // Scanners fail their handshakes all day, and quotas are no matter of security.

@@ -217,6 +217,15 @@ spec:
             summary: Certificates of {{ $labels.authority }} at {{ $labels.bic }} get 503 in {{ $labels.swarm }}, now or within two days
             description: A gateway has no revocation list of that authority, or its last one is about to end. Other banks are served.
             runbook_url: /d/swarm-runbooks?viewPanel=745057&section=revocationlistmissing
+        - alert: RevocationListMismatch
+          expr: sum by (swarm, bic, authority) (increase(gateway_revocation_list_refusals_total{cause="distribution-point"}[15m])) > 0
+          for: 1m
+          labels:
+            severity: critical
+          annotations:
+            summary: "Certificates of {{ $labels.authority }} at {{ $labels.bic }} get 503 in {{ $labels.swarm }}: its list does not cover them"
+            description: The revocation list names a distribution point that they do not. Other banks are served.
+            runbook_url: /d/swarm-runbooks?viewPanel=331355&section=revocationlistmismatch
         - alert: CallersRefused
           expr: sum by (swarm) (increase(gateway_access_refusals_total{kind=~"certificate|permission"}[10m])) > 20
           for: 5m

@@ -346,6 +346,18 @@ tests:
         eval_time: 74m
         exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, authority: ca, severity: critical }, exp_annotations: { summary: "Certificates of ca at QSWADEFFXXX get 503 in b/q, now or within two days", description: "A gateway has no revocation list of that authority, or its last one is about to end. Other banks are served.", runbook_url: "/d/swarm-runbooks?viewPanel=745057&section=revocationlistmissing" } }]
 
+  - name: a list does not cover one request of one bank, and another bank's list is missing, which has its own alert
+    interval: 1m
+    input_series:
+      - { series: 'gateway_revocation_list_refusals_total{swarm="b/q",bic="QSWADEFFXXX",authority="ca",cause="distribution-point",pod="a"}', values: 0x10 1x30 }
+      - { series: 'gateway_revocation_list_refusals_total{swarm="b/q",bic="QSWBUS33XXX",authority="ca",cause="missing",pod="a"}', values: 0+5x40 }
+    alert_rule_test:
+      - { alertname: RevocationListMismatch, eval_time: 10m }
+      - alertname: RevocationListMismatch
+        eval_time: 13m
+        exp_alerts: [{ exp_labels: { swarm: b/q, bic: QSWADEFFXXX, authority: ca, severity: critical }, exp_annotations: { summary: "Certificates of ca at QSWADEFFXXX get 503 in b/q: its list does not cover them", description: "The revocation list names a distribution point that they do not. Other banks are served.", runbook_url: "/d/swarm-runbooks?viewPanel=331355&section=revocationlistmismatch" } }]
+      - { alertname: RevocationListMismatch, eval_time: 30m }
+
   - name: one swarm's gateways refuse a certificate and cannot file their log, and another's are only scanned
     interval: 30s
     input_series:

@@ -118,19 +118,42 @@ describe("a bank's access", () => {
     expect(revoke(...Array.from({ length: 32 }, (_, at) => String(at)))).toMatch(/no room/);
   });
 
-  test("keeps an authority's revocation lists until a grant names others", () => {
-    const { order, bank } = setUp();
+  describe("once it has had a revocation list", () => {
     const certificate = "-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----";
-    function listsAfter(more: object) {
-      expect(order({ kind: "grant-access", bic, authorities: [{ name: "ca", certificate, ...more }] })).toBe("");
-      return bank().access?.authorities?.[0]?.revocationLists;
-    }
     const revocationLists = ["http://pki.example/ca.crl"];
-    expect([{ revocationLists }, {}, { revocationLists: [] }].map(listsAfter)).toEqual([
-      revocationLists,
-      revocationLists,
-      [],
-    ]);
+    const vouching = (more = {}) => ({
+      kind: "grant-access" as const,
+      bic,
+      authorities: [{ name: "ca", certificate, ...more }],
+    });
+
+    test("takes no authority that is silent on its list, under any name", () => {
+      const { order, govern, bank } = setUp();
+      expect([order(vouching()), order(vouching({ revocationLists }))]).toEqual(["", ""]);
+      // Governance would otherwise make a thief's addresses its own.
+      expect(govern(vouching())).toMatch(/ca needs revocationLists/);
+      expect(order(vouching({ name: "renewed" }))).toMatch(/renewed needs revocationLists/);
+      expect(order(granting(person("ann")))).toBe("");
+      expect(order(vouching({ revocationLists: [] }))).toBe("");
+      expect(bank().access?.authorities?.[0]?.revocationLists).toEqual([]);
+    });
+
+    const ends: readonly (readonly [string, readonly ActionDocument[]])[] = [
+      ["nothing", []],
+      ["turning the list off", [vouching({ revocationLists: [] })]],
+      ["revoking the authority", [revoking("ca")]],
+    ];
+    test.each(ends)("remembers that, but no address, when a stolen key is revoked after %s", (_, thefts) => {
+      const { order, govern, run, sign, bank, chain } = setUp();
+      expect([govern(vouching()), order(vouching({ revocationLists }))]).toEqual(["", ""]);
+      for (const theft of thefts) expect(order(theft)).toBe("");
+      const key = hex(55);
+      expect(govern({ kind: "rotate-institution", bic, key, overlapSeconds: 0 })).toBe("");
+      chain.reopen();
+      expect(bank().access?.authorities).toEqual([]);
+      expect(run(sign(vouching(), key))).toMatch(/ca needs revocationLists/);
+      expect(run(sign(vouching({ revocationLists }), key))).toBe("");
+    });
   });
 
   test("stamps a person anew when one of their certificates ends, and not when one is added", () => {

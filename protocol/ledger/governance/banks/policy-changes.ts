@@ -10,6 +10,7 @@ import {
   issuersOf,
   maxRevokedSerials,
   type Principal,
+  usesLists,
 } from "../../state/institutions/access.ts";
 import {
   type Announcement,
@@ -124,6 +125,10 @@ function changeBank(state: ChainState, bank: InstitutionState, action: PolicyAct
   }
 }
 
+/** Returns `next` with what the chain remembers of the access that it replaces. */
+const succeed = (former: Access | undefined, next: Access): Access =>
+  usesLists(former) ? { ...next, hadLists: true } : next;
+
 function grantAccess(
   state: ChainState,
   bank: InstitutionState,
@@ -140,6 +145,10 @@ function grantAccess(
     access?.principals?.flatMap(credentialsOf).some((each) => named.has(each));
   const rival = isOwn && state.institutions.find((other) => other !== bank && names(other));
   if (rival) return `${rival.bic} names one of these subjects or keys: only the governance set lets banks share one`;
+  // An omission must not turn a list off. Nor can it keep the former addresses, which a thief may have named.
+  const silent = usesLists(bank.access) && authorities.find(({ revocationLists }) => revocationLists === undefined);
+  if (silent)
+    return `${bank.bic} has used revocation lists, so the authority ${silent.name} needs revocationLists: its addresses, or [] for none`;
   const merge = <Entry extends { name: string }>(kept: readonly Entry[] = [], given: readonly Entry[]) => [
     ...kept.filter(({ name }) => !given.some((entry) => entry.name === name)),
     ...given.map((entry) => (isOwn ? { ...entry, selfGranted: true as const } : entry)),
@@ -150,16 +159,10 @@ function grantAccess(
     const { revokedSerials = former?.revokedSerials } = given;
     return revokedSerials ? { ...given, revokedSerials } : given;
   };
-  // Nor must the renewal of an authority's certificate.
-  const keepLists = (given: (typeof authorities)[number]) => {
-    const former = bank.access?.authorities?.find(({ name }) => name === given.name);
-    const { revocationLists = former?.revocationLists } = given;
-    return revocationLists ? { ...given, revocationLists } : given;
-  };
-  const access: Access = {
-    authorities: merge(bank.access?.authorities, authorities.map(keepLists)),
+  const access = succeed(bank.access, {
+    authorities: merge(bank.access?.authorities, authorities),
     principals: merge(bank.access?.principals, principals.map(keepRevocations)),
-  };
+  });
   const unknown = principals
     .flatMap((principal) => principal.authorities ?? [])
     .find((wanted) => !access.authorities?.some(({ name }) => name === wanted));
@@ -189,7 +192,8 @@ function removeAccess(bank: InstitutionState, ends: (entry: AccessEntry) => bool
   const { authorities = [], principals = [] } = bank.access ?? {};
   if (!authorities.some(ends) && !principals.some(ends)) return bank;
   const stays = (entry: AccessEntry) => !ends(entry);
-  return revise({ ...bank, access: { authorities: authorities.filter(stays), principals: principals.filter(stays) } });
+  const left = { authorities: authorities.filter(stays), principals: principals.filter(stays) };
+  return revise({ ...bank, access: succeed(bank.access, left) });
 }
 
 function setControls(bank: InstitutionState, wanted: SomeControls, { authority, time }: Now): Changed {

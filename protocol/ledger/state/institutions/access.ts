@@ -40,7 +40,7 @@ export const bankUrl = z
 export const authoritySchema = z.strictObject({
   name: accessName,
   certificate: pemCertificate,
-  /** Addresses that each serve its complete revocation list. A grant that leaves this out keeps them. */
+  /** Addresses that each serve its complete revocation list. Required once the bank has named any list. */
   revocationLists: z.array(bankUrl).max(3).refine(isDistinct, "names an address twice").optional(),
 });
 
@@ -98,6 +98,8 @@ const since = z.int().nonnegative().optional();
 export const accessStateSchema = z.strictObject({
   authorities: z.array(authoritySchema.extend({ selfGranted })).max(maxAuthorities).optional(),
   principals: z.array(principalFields.extend({ selfGranted, since })).max(maxPrincipals).optional(),
+  /** Remembers that an authority had a revocation list, also after that authority and its addresses have gone. */
+  hadLists: z.literal(true).optional(),
 });
 
 export type Access = z.output<typeof accessStateSchema>;
@@ -110,6 +112,10 @@ export const credentialsOf = ({ subjects = [], keys = [] }: Principal): readonly
 /** Returns the authorities that may issue a principal's certificates. */
 export const issuersOf = ({ authorities = [] }: Access, principal: Principal) =>
   authorities.filter(({ name }) => principal.authorities?.includes(name) ?? true);
+
+/** Returns whether the bank names a revocation list, or ever has. */
+export const usesLists = ({ hadLists, authorities = [] }: Access = {}): boolean =>
+  hadLists ?? authorities.some(({ revocationLists = [] }) => revocationLists.length > 0);
 
 /** Returns whether any certificate can count for the bank. */
 export const hasCallers = (access: Access = {}): boolean =>

@@ -39,3 +39,11 @@ test("a bank's names that never resolve take one thread, however often they are 
   for (const host of ["a", "a", "b"]) await download(`http://${host}.bank.example/ca.crl`, never, 20);
   expect(system).toHaveBeenCalledTimes(1);
 });
+
+test("a server cannot keep the gateway busy with a response in tiny pieces", async () => {
+  const server = await serveList((response) => {
+    for (let i = 0; i < 40_000; i++) response.write("A");
+    response.end();
+  });
+  expect(await download(server.url, never)).toMatchObject({ reason: expect.stringContaining("pieces") });
+});

@@ -141,8 +141,11 @@ export class Destination {
   }
 
   get isLagging(): boolean {
-    const theirs = this.other?.snapshot?.head;
-    return !!theirs && this.height < theirs.height && theirs.time - (this.snapshot?.head.time ?? 0) > maxLagMs;
+    const theirs = this.other?.snapshot;
+    if (!theirs || this.height >= theirs.head.height) return false;
+    // A head's time is only its archiver's word. The header's is certified, but is the chain's while an archive catches up.
+    const time = Math.min(theirs.head.time, theirs.newest.header.time);
+    return time - (this.snapshot?.head.time ?? 0) > maxLagMs;
   }
 
   get isAvoided(): boolean {
@@ -370,10 +373,11 @@ export function summarize(all: readonly Destination[]) {
   const known = destinations.flatMap(({ progress }) => progress ?? []);
   const highest = (values: readonly number[]) => BigInt(Math.max(0, ...values));
   const [furthest] = destinations.toSorted((a, b) => b.height - a.height);
+  const { from = 0, replayableFrom = 0 } = furthest?.snapshot?.head ?? {};
   return {
     isSecond: !all[0]!.isWritten,
     hasSecond: all[1]?.isWritten === false,
-    firstHeight: BigInt(furthest?.snapshot?.head.from ?? 0),
+    firstHeight: highest([from, replayableFrom]),
     height: highest(known.map(({ height }) => height)),
     dropUpTo: highest(known.map(({ dropUpTo }) => dropUpTo)),
     // Sorted by day, so that a bank's latest one prevails.

@@ -1,4 +1,4 @@
-/** Checks the final blocks that a validator sends with a range, so that a lying one cannot spoil a later restore. */
+/** Checks the final blocks that come with a range, so that no validator or other archiver can spoil a later restore. */
 
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
@@ -12,7 +12,21 @@ import {
   genesisAnchor,
   parseHandoverSet,
   trustedSetOf,
+  verifyHandover,
 } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+
+/** Returns those of an archive's handovers that follow from genesis. Its readers pass over any others. */
+export function verifiedHandovers(handovers: readonly Handover[], { genesis, chainId }: FollowedChain): Handover[] {
+  const verified: Handover[] = [];
+  let trusted = genesisAnchor(genesis, chainId, signatureChecks).config;
+  for (const handover of handovers) {
+    const next = verifyHandover(signatureChecks, trusted, handover);
+    if (next.kind === "refused") continue;
+    verified.push(handover);
+    trusted = next.config;
+  }
+  return verified;
+}
 
 /**
  * Returns whether the bytes are the range's blocks, and lead to one that a quorum has finalized. `range` and

@@ -93,14 +93,23 @@ export async function findBeginning({
 
 /**
  * Returns whether the other destination or the main archive has, or will have, the blocks that follow this head of an
- * earlier chain. The answer is final, so it rejects with `NoSourceError` until a main archiver proves the next block,
- * or all say that they lack it.
+ * earlier chain. The answer is final, so it rejects with `NoSourceError` until one of them has the next block, or all
+ * are known to lack it.
  */
 async function canFill(fillers: Fillers, { height, catalog }: ArchiveHead): Promise<boolean> {
-  const { chain, mainArchivers } = fillers;
   if (catalog.length === 0) return false;
   const theirs = await findBeginning(fillers);
   if (typeof theirs === "object" && theirs.from <= height + 1) return true;
+  if (await isNextInMainArchive(fillers, height)) return true;
+  if (theirs !== "unknown") return false;
+  // A new prefix for this destination would also end the wait, but nothing would then erase its earlier records.
+  throw new NoSourceError(
+    `waits for block ${height + 1} from the other destination: if that is gone for good, give it a new bucket or prefix`,
+  );
+}
+
+/** Rejects with `NoSourceError` until a main archiver proves the block after this height, or all say that they lack it. */
+async function isNextInMainArchive({ chain, mainArchivers }: Fillers, height: number): Promise<boolean> {
   if (mainArchivers.length === 0) return false;
   try {
     if (await fetchNextRange(mainArchivers, followerStateOf(chain, height, undefined), chain.anchor)) return true;

@@ -28,6 +28,8 @@ export interface ArchiveHead {
   readonly forgottenUntil: number;
   /** True if the archive began while the other destination, which may have earlier blocks, could not be read. */
   readonly beganAlone?: boolean;
+  /** The height after this chain's newest range whose headers nobody has proved. A replay may stop below it. */
+  readonly replayableFrom?: number | undefined;
   readonly catalog: readonly CatalogEntry[];
   /** Absent until this chain's first block is stored. */
   readonly directory?: { readonly ref: BlobRef; readonly path: string } | undefined;

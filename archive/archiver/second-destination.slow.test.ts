@@ -1,4 +1,4 @@
-import { globSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { globSync } from "node:fs";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, test } from "vitest";
@@ -8,7 +8,14 @@ import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { createSignedChain, restorePoint } from "../../protocol/ledger/testing/signed-chain.ts";
 import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
 import { openDirectoryStore } from "../stores/directory-store.ts";
-import { expectServed, runArchiver, type ServedChain, serveChain, settingsFor } from "./testing/archive-fixture.ts";
+import {
+  expectServed,
+  runArchiver,
+  type ServedChain,
+  serveChain,
+  settingsFor,
+  takeAway,
+} from "./testing/archive-fixture.ts";
 import { verifyArchive } from "./verify.ts";
 
 const newFolder = () => join(temporaryFolder(), "store");
@@ -17,16 +24,6 @@ const settingsOf = ({ chain, url }: ServedChain, first: string, second: string) 
   ...settingsFor(chain.genesis, [url], first),
   second: { destination: { directory: second }, keys: { directory: second } },
 });
-
-/** Makes every access to a store fail. Returns a function that brings it back. */
-function takeAway(folder: string) {
-  renameSync(folder, `${folder}.away`);
-  writeFileSync(folder, "");
-  return () => {
-    rmSync(folder);
-    renameSync(`${folder}.away`, folder);
-  };
-}
 
 /** Deletes from the validator what it was told is archived. */
 function prune({ faults, reports, payloads }: ServedChain): void {

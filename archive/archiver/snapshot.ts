@@ -123,6 +123,12 @@ async function proveEra(stored: Stored, era: number, newest: Awaited<ReturnType<
   return { proofAt, leavesOf };
 }
 
+/** Returns the handovers that a head names, without verifying them. */
+export async function readHandovers({ blobs, head }: Stored): Promise<readonly Handover[]> {
+  const texts = head.handovers ? await blobs.json<string[]>(head.handovers) : [];
+  return texts.flatMap((text) => decodeHandover(hexToBytes(text)) ?? []);
+}
+
 /** By the stored bytes, which the reader of blobs caches. Each round opens several snapshots with the same directory. */
 const directories = new WeakMap<Uint8Array, ProvenDirectory | undefined>();
 
@@ -145,7 +151,6 @@ export async function openSnapshot(blobs: BlobReader, head: ArchiveHead): Promis
     !provesComponent(hexToBytes(newest.proof.header.root), "institutions", directory.leaf, directoryPath)
   )
     throw unproven(directoryRef);
-  const texts = head.handovers ? await blobs.json<string[]>(head.handovers) : [];
   const loadEra = createLoader<Awaited<ReturnType<typeof proveEra>>>(cachedEras);
   const eraAt = (height: number) => loadEra(String(eraOf(height)), () => proveEra(stored, eraOf(height), newest));
   const loadBlocks = createLoader<readonly RangeBlock[]>(cachedBlockBytes, (all) =>
@@ -166,7 +171,7 @@ export async function openSnapshot(blobs: BlobReader, head: ArchiveHead): Promis
     directory,
     directoryRef,
     directoryPath,
-    handovers: texts.flatMap((text) => decodeHandover(hexToBytes(text)) ?? []),
+    handovers: await readHandovers(stored),
     proofAt: async (height) => (await eraAt(height)).proofAt(height),
     leafAt: async (height) => (await eraAt(height)).leavesOf({ first: height, last: height }),
     blocksOf,

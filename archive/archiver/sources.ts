@@ -79,6 +79,8 @@ export interface FollowerState {
 export interface FetchedRange extends FollowerState, Omit<ProvenRange, "kind"> {
   readonly directory: ProvenDirectory;
   readonly response: Pick<GetBlockRangeResponse, "range" | "directory" | "directoryPath" | "finalBlocks">;
+  /** True if a replay needs its final blocks, and those are not certified. */
+  readonly isUnproven?: boolean;
 }
 
 /** Returns the verified range, or the reason to refuse it. */
@@ -148,14 +150,13 @@ export async function fetchNextRange(
 }
 
 /**
- * Like `fetchNextRange`, with the range's final blocks. If no validator can prove those, the range is still archived,
- * because payments would stop otherwise. A replay checks them for itself.
+ * Like `fetchNextRange`, with the range's final blocks. If no validator can prove those, it returns the range as
+ * unproven, because payments would stop without it. A replay checks them for itself.
  */
 export async function fetchRangeToArchive(
   sources: Iterable<ArchiveSource>,
   state: FollowerState,
   chain: FollowedChain,
-  onProblem: (message: string) => void,
 ): Promise<FetchedRange | undefined> {
   let unproven: FetchedRange | undefined;
   function hasFinalBlocks(fetched: FetchedRange): boolean {
@@ -165,10 +166,7 @@ export async function fetchRangeToArchive(
   }
   return fetchNextRange(sources, state, chain.anchor, timeoutMs, hasFinalBlocks).catch((error: unknown) => {
     if (!unproven || !(error instanceof NoSourceError)) throw error;
-    onProblem(
-      `no validator proves the headers from block ${state.height + 1} on, so a restore may stop there: take a checkpoint`,
-    );
-    return unproven;
+    return { ...unproven, isUnproven: true };
   });
 }
 

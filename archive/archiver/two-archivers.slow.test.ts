@@ -1,4 +1,4 @@
-import { globSync, renameSync, writeFileSync } from "node:fs";
+import { globSync } from "node:fs";
 import { join } from "node:path";
 import { Code } from "@connectrpc/connect";
 import { expect, onTestFinished, test } from "vitest";
@@ -9,8 +9,9 @@ import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
 import { createSignedChain, restorePoint } from "../../protocol/ledger/testing/signed-chain.ts";
 import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
 import { openDirectoryStore } from "../stores/directory-store.ts";
-import { loadHead } from "./head.ts";
-import { expectServed, runArchiver, serveChain, settingsFor } from "./testing/archive-fixture.ts";
+import { openKeyDirectory } from "./destination.ts";
+import { loadHead, openHeads } from "./head.ts";
+import { expectServed, runArchiver, serveChain, settingsFor, takeAway } from "./testing/archive-fixture.ts";
 import { verifyArchive } from "./verify.ts";
 
 type Which = "first" | "second";
@@ -32,7 +33,29 @@ async function startPair() {
     await alone.sync();
     return alone;
   }
-  return { ...served, folders, start, old, archivers, lastOf, readAlone };
+  /** Runs a round of the second archiver in which it knows the first one's newest head, and still lacks its blocks. */
+  async function syncSecondAfterLook(): Promise<void> {
+    const bringBack = takeAway(folders.second);
+    await expect(archivers.second.sync()).rejects.toThrow("ENOTDIR");
+    bringBack();
+    await archivers.second.sync();
+  }
+  return { ...served, folders, start, old, archivers, lastOf, readAlone, syncSecondAfterLook };
+}
+
+/** Restores a chain to the end of the first archive, which has one payment more than the second. */
+async function restoreAboveSecond() {
+  const { chain: lost, pay, folders, old, archivers } = await startPair();
+  const paid = [old, pay("only in the first")];
+  await archivers.first.sync();
+  for (const each of Object.values(archivers)) await each.stop();
+  const restored = await serveChain(createSignedChain(...restorePoint(lost.ledger())));
+  restored.faults.keptFrom = 3;
+  paid.push(restored.pay("new"));
+  const second = { destination: { directory: folders.second }, keys: { directory: folders.second } };
+  const start = (writes: Which, first = folders.first) =>
+    runArchiver({ ...settingsFor(restored.chain.genesis, [restored.url], first), second, writes });
+  return { ...restored, lost, folders, paid, start };
 }
 
 const orders: [Which, Which][] = [
@@ -72,40 +95,70 @@ test.each(orders)("while the %s archiver is dead the %s frees and serves, and la
 
 test("an archiver whose store is lost serves from the other's, but vouches for none of that", async () => {
   const { chain, pay, folders, archivers, lastOf } = await startPair();
-  renameSync(folders.first, `${folders.first}.away`);
-  writeFileSync(folders.first, "");
+  takeAway(folders.first);
   const during = pay("during");
   for (const each of [archivers.second, archivers.first]) await expect(each.sync()).rejects.toThrow("ENOTDIR");
   expect([lastOf("first")?.height, lastOf("second")?.height]).toEqual([1, 2]);
   await expectServed(archivers.first, chain, during);
 });
 
-test("what one archiver has failed to store, the other still takes from the validators", async () => {
-  const { chain, pay, payloads, archivers, lastOf, readAlone } = await startPair();
+test("what one archiver has failed to store, the other takes from the validators, whatever time the one claims", async () => {
+  const { chain, pay, payloads, folders, archivers, lastOf, readAlone, syncSecondAfterLook } = await startPair();
   const paid = pay("missed");
   payloads.delete(toHex(paid.messages[0]!));
   await archivers.first.sync();
   expect(lastOf("first")?.missingPayloads).toBe(1);
   await archivers.first.stop();
   payloads.set(toHex(paid.messages[0]!), paid.content);
-  await archivers.second.sync();
+  const heads = openHeads(openDirectoryStore(folders.first), openKeyDirectory(folders.first));
+  const head = (await heads.load(chain.chainId))!;
+  await heads.commit(chain.chainId, { ...head, sequence: head.sequence + 1, time: head.time + 3_600_000 });
+  await syncSecondAfterLook();
+  await expectServed(await readAlone("second"), chain, paid);
+});
+
+test("after headers that no validator proves, only later blocks count for a restore, also after a restart", async () => {
+  const { pay, faults, start, archivers, lastOf } = await startPair();
+  expect(lastOf("first")).toMatchObject({ firstHeight: 1 });
+  await archivers.second.stop();
+  faults.provesHeaders = false;
+  pay("unproven");
+  await archivers.first.sync();
+  const problem = expect.stringContaining("blocks 2 to 2, so a restore may stop there");
+  expect(lastOf("first")).toMatchObject({ height: 2, firstHeight: 3, problem });
+  await archivers.first.stop();
+  faults.provesHeaders = true;
+  pay("proven");
+  await (await start("first")).sync();
+  expect(lastOf("first")).toMatchObject({ height: 3, firstHeight: 3, problem: "" });
+});
+
+test.each([
+  ["takes the blocks from the validators", 1, 1],
+  ["says so if the validators have pruned the blocks", 4, 4],
+])("an archiver that would copy headers without proof %s", async (_, keptFrom, firstHeight) => {
+  const { chain, pay, faults, archivers, lastOf, readAlone, syncSecondAfterLook } = await startPair();
+  chain.skip(1, 1);
+  const paid = pay("unproven");
+  faults.provesHeaders = false;
+  await archivers.first.sync();
+  await archivers.first.stop();
+  Object.assign(faults, { provesHeaders: true, keptFrom });
+  await syncSecondAfterLook();
+  expect(lastOf("second")).toMatchObject({ height: 3, firstHeight, problem: expect.stringContaining("headers") });
   await expectServed(await readAlone("second"), chain, paid);
 });
 
 test("after a restore to the further archive's end, the other keeps its blocks and copies only the rest", async () => {
-  const { chain: lost, pay, folders, old, archivers } = await startPair();
-  const paid = [old, pay("only in the first")];
-  await archivers.first.sync();
-  for (const each of Object.values(archivers)) await each.stop();
+  const { chain, lost, folders, paid, start } = await restoreAboveSecond();
   const store = openDirectoryStore(folders.second);
   const { catalog } = (await loadHead(store, lost.chainId))!;
 
-  const { chain, url, faults, ...restored } = await serveChain(createSignedChain(...restorePoint(lost.ledger())));
-  faults.keptFrom = 3;
-  paid.push(restored.pay("new"));
-  const second = { destination: { directory: folders.second }, keys: { directory: folders.second } };
-  const start = (writes: Which) => runArchiver({ ...settingsFor(chain.genesis, [url], folders.first), second, writes });
+  // It must not take a destination that it cannot read for one that lacks the blocks.
+  const bringBack = takeAway(folders.first);
   const behind = await start("second");
+  await expect(behind.sync()).rejects.toThrow("ENOTDIR");
+  bringBack();
   await expect(behind.sync()).rejects.toThrow("no validator serves block");
   await (await start("first")).sync();
   // Its first round may begin before it has read the other destination.
@@ -118,6 +171,22 @@ test("after a restore to the further archive's end, the other keeps its blocks a
   for (const each of paid) await expectServed(alone, chain, each);
   const verdict = await verifyArchive({ store, anchor: chain.anchor, clock: timelessClock });
   expect(verdict).toMatchObject({ from: 1, payments: 3, missingPayloads: 0, faults: [] });
+});
+
+test("after a restore, an archiver that waits for a lost destination goes on once that has a new place", async () => {
+  const { chain, lost, folders, paid, reports, start } = await restoreAboveSecond();
+  takeAway(folders.first);
+  const waiting = await start("second");
+  await expect(waiting.sync()).rejects.toThrow("ENOTDIR");
+  expect(reports.at(-1)).toMatchObject({ height: 0, problem: expect.stringContaining("a new bucket or prefix") });
+  await waiting.stop();
+
+  const archiver = await start("second", temporaryFolder());
+  await archiver.sync();
+  expect(reports.at(-1)).toMatchObject({ firstHeight: 3, height: 3 });
+  await expectServed(archiver, chain, paid.at(-1)!);
+  // The keys of the earlier records are stored under that id, so they are still destroyed when they are due.
+  expect((await loadHead(openDirectoryStore(folders.second), chain.chainId))?.origin).toBe(lost.chainId);
 });
 
 test("a stream goes to the other archiver too, and with both dead a call is unavailable", async () => {

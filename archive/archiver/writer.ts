@@ -27,6 +27,7 @@ import { concernsBanks, indexEntriesOf } from "./block-contents.ts";
 import { appendToCatalog, emptyLists, joinSpans, type Place, type Segment } from "./catalog.ts";
 import type { ArchiverConfig } from "./config.ts";
 import { removeBelow } from "./expiry.ts";
+import { areBlocksOfRange, verifiedHandovers } from "./final-blocks.ts";
 import { findBeginning, firstHead } from "./first-head.ts";
 import { type ArchiveHead, archiveFolder, beginningAt, type Heads, loadHead } from "./head.ts";
 import { extendIndex } from "./id-index.ts";
@@ -132,9 +133,16 @@ interface Origin {
 const hasBlockAfter = (other: ArchiveHead, { height }: ArchiveHead) =>
   other.from <= height + 1 && height < other.height;
 
+/** A restore replays only the main archive, and of that only the chain's own blocks. */
+const isReplayed = ({ chain, config }: WriterContext, height: number) =>
+  config.zone === "" && height > (chain.genesis.restored?.height ?? 0);
+
+/** The other destination has a range whose final blocks are not certified. */
+class UnprovenCopyError extends ArchiveDamageError {}
+
 /** Copying from the other destination spares the validators, and gets what they have pruned. */
 async function appendNext(context: WriterContext, head: ArchiveHead): Promise<Appended> {
-  const { chain, other, onProblem } = context;
+  const { other, onProblem } = context;
   const theirs = other?.snapshot;
   if (!theirs || !hasBlockAfter(theirs.head, head)) return appendFromValidators(context, head);
   if (context.prefersValidators && head.catalog.length > 0)
@@ -144,20 +152,42 @@ async function appendNext(context: WriterContext, head: ArchiveHead): Promise<Ap
       if (!(error instanceof NoSourceError)) throw error;
     }
   try {
-    return await appendSegment(context, head, {
-      nextRange: (state) => copyNextRange(theirs, chain, state),
-      // A chunk may span all of the ranges, so they are copied together.
-      storePayloads: (fetched, writer) =>
-        copyPrivatePayloads(theirs, other.keys, { first: head.height + 1, last: fetched.at(-1)!.height }, writer),
-      nextSeal: (snapshot) => copySeal(chain, theirs, snapshot),
-      // A new destination lacks the blocks that have expired, but must not count from 1 again.
-      ...(head.catalog.length === 0 && { continues: theirs }),
-    });
+    return await appendCopy(context, head, theirs, { takesUnproven: false });
   } catch (error) {
     if (!isStoreFault(error)) throw error;
     if (error instanceof ArchiveDamageError) onProblem(`while copying from the other destination: ${error.message}`);
-    return appendFromValidators(context, head).catch(() => Promise.reject(error));
+    return appendFromValidators(context, head).catch((failure: unknown) => {
+      // The records are still good, and the archive must go on.
+      if (!(error instanceof UnprovenCopyError && failure instanceof NoSourceError)) throw error;
+      return appendCopy(context, head, theirs, { takesUnproven: true });
+    });
   }
+}
+
+/** `theirs`: the snapshot of the other destination. */
+function appendCopy(
+  context: WriterContext,
+  head: ArchiveHead,
+  theirs: ArchiveSnapshot,
+  { takesUnproven }: { readonly takesUnproven: boolean },
+): Promise<Appended> {
+  const { chain, other } = context;
+  const handovers = verifiedHandovers(theirs.handovers, chain);
+  return appendSegment(context, head, {
+    async nextRange(state) {
+      const copy = await copyNextRange(theirs, chain, state);
+      if (!copy || !isReplayed(context, copy.range.first)) return copy;
+      if (areBlocksOfRange(copy.response.finalBlocks, copy.range, handovers, chain)) return copy;
+      if (takesUnproven) return { ...copy, isUnproven: true };
+      throw new UnprovenCopyError(`with block ${copy.range.first}`, "has headers that are not certified");
+    },
+    // A chunk may span all of the ranges, so they are copied together.
+    storePayloads: (fetched, writer) =>
+      copyPrivatePayloads(theirs, other!.keys, { first: head.height + 1, last: fetched.at(-1)!.height }, writer),
+    nextSeal: (snapshot) => copySeal(chain, theirs, snapshot),
+    // A new destination lacks the blocks that have expired, but must not count from 1 again.
+    ...(head.catalog.length === 0 && { continues: theirs }),
+  });
 }
 
 async function appendFromValidators(context: WriterContext, head: ArchiveHead): Promise<Appended> {
@@ -165,11 +195,10 @@ async function appendFromValidators(context: WriterContext, head: ArchiveHead): 
   const isFromMain = (height: number) => mainArchivers.length > 0 && height <= (chain.genesis.restored?.height ?? 0);
   try {
     return await appendSegment(context, head, {
-      // Archivers serve no final blocks, and a zone's archive is never replayed.
       nextRange: (state) =>
-        isFromMain(state.height + 1)
-          ? fetchNextRange(mainArchivers, state, chain.anchor)
-          : fetchRangeToArchive(sources, state, chain, context.onProblem),
+        isReplayed(context, state.height + 1)
+          ? fetchRangeToArchive(sources, state, chain)
+          : fetchNextRange(isFromMain(state.height + 1) ? mainArchivers : sources, state, chain.anchor),
       async storePayloads(fetched, writer) {
         const missing: (readonly Place[])[] = [];
         for (const each of fetched) {
@@ -256,11 +285,17 @@ async function appendSegment(context: WriterContext, head: ArchiveHead, origin: 
   const entry = { ...joinSpans(ranges, pack.addJson(segment)), level: 0, time, missing: missing.length };
   const catalog = appendToCatalog(head.catalog, entry, pack);
   await pack.write(blobs.store);
+  const unproven = fetched.findLast(({ isUnproven }) => isUnproven)?.range;
+  if (unproven)
+    context.onProblem(
+      `nobody proves the headers of blocks ${unproven.first} to ${unproven.last}, so a restore may stop there: take a checkpoint`,
+    );
   const extended = {
     ...head,
     height,
     time,
     forgottenUntil,
+    replayableFrom: unproven ? unproven.last + 1 : head.replayableFrom,
     catalog,
     ...(await storeChainState(context, head, state, fetched)),
   };

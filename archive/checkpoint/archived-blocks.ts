@@ -7,9 +7,11 @@ import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { PaymentMessage } from "../../protocol/codec/payment-message.ts";
 import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { decodeFinalBlocks, type FinalBlock } from "../../protocol/ledger/proofs/final-blocks.ts";
+import type { Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { ArchiveDamageError, createBlobReader, isStoreFault } from "../archiver/blobs.ts";
 import { walkCatalog } from "../archiver/catalog.ts";
 import { listHeadKeys, readHead, type SignedHead } from "../archiver/head.ts";
+import { readHandovers } from "../archiver/snapshot.ts";
 import type { ObjectStore } from "../stores/object-store.ts";
 
 /** An archive as one head describes it. */
@@ -55,6 +57,14 @@ export async function findArchiveViews(stores: readonly ObjectStore[], chainId: 
   }
   for (const store of stores) await search(store).catch((error) => note(store, error));
   return { views: views.sort((a, b) => b.head.height - a.head.height), problems, unavailable };
+}
+
+/** Returns none if they are damaged, because the blocks' own certificates mostly suffice. Rejects with `StoreError`. */
+export function readArchivedHandovers({ store, head }: ArchiveView): Promise<readonly Handover[]> {
+  return readHandovers({ blobs: createBlobReader(store), head }).catch((error: unknown) => {
+    if (error instanceof StoreError) throw error;
+    return [];
+  });
 }
 
 export interface ArchivedRange {

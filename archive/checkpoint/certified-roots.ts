@@ -4,6 +4,7 @@ import type { Certificate, Digest, EpochConfig, Header } from "../../protocol/co
 import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
 import type { FinalBlock } from "../../protocol/ledger/proofs/final-blocks.ts";
+import type { Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { finalizes, verifyHandover } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 
 export interface ReachedState {
@@ -11,6 +12,13 @@ export interface ReachedState {
   readonly root: Digest;
   /** Time of the block at that height, ms since the Unix epoch. */
   readonly time: number;
+}
+
+/** A certificate for a state, and the set that must have signed it. */
+interface Claim {
+  readonly state: ReachedState;
+  readonly finalization: Certificate;
+  readonly signers: EpochConfig;
 }
 
 /** `ledger` stands at a verified checkpoint. */
@@ -23,13 +31,23 @@ export function trackCertifiedRoots(ledger: SettlementLedger) {
   let trusted: EpochConfig = ledger.epochConfig;
   /** The states above `certified`, by height. */
   const computed = new Map<number, ReachedState>();
-  /** Certificates of the trusted epoch that are not verified yet. Each takes milliseconds to verify. */
-  let claims: { readonly state: ReachedState; readonly finalization: Certificate }[] = [];
+  /** The certificates that are not verified yet. Each takes milliseconds to verify. */
+  let claims: Claim[] = [];
+  /** The handovers that have not been tried yet, ascending by epoch. */
+  let offered: Handover[] = [];
 
   function accept(state: ReachedState): void {
     certified = state;
     for (const height of computed.keys()) if (height <= state.height) computed.delete(height);
     claims = [];
+  }
+
+  /** A validator can leave out all but a range's last certificate, whose signers may all be new since the range began. */
+  function followHandoversTo(epoch: number): void {
+    while (offered[0] && offered[0].header.epoch <= epoch) {
+      const next = verifyHandover(signatureChecks, trusted, offered.shift()!);
+      if (next.kind === "trusted") trusted = next.config;
+    }
   }
 
   /** A forged block could install any set, so members of the set before must have signed for the new one. */
@@ -42,6 +60,10 @@ export function trackCertifiedRoots(ledger: SettlementLedger) {
   }
 
   return {
+    /** Takes an archive's handovers, ascending by epoch. Each is verified when the replay reaches its epoch. */
+    offer(handovers: readonly Handover[]): void {
+      offered = [...handovers];
+    },
     /** Call it after each block that the ledger has executed. */
     executed: () => void computed.set(ledger.executed.height, present()),
     /** Takes note of a block's header. Returns a sentence if it names another root than the ledger has computed. */
@@ -51,14 +73,15 @@ export function trackCertifiedRoots(ledger: SettlementLedger) {
       if (state.root !== header.root)
         return `the archive's blocks up to ${state.height} do not give the state root that block ${header.height} names: they are forged, or this release executes them differently`;
       if (!finalization || !finalizes(header, finalization)) return undefined;
-      if (header.epoch === trusted.epoch) claims.push({ state, finalization });
+      followHandoversTo(header.epoch);
+      if (header.epoch === trusted.epoch) claims.push({ state, finalization, signers: trusted });
       else enterEpoch(header, finalization, state);
       return undefined;
     },
     /** Returns the newest certified state, and whether a certificate for a later one was invalid. */
     verify(): { readonly certified: ReachedState; readonly sawForgery: boolean } {
       claims.sort((a, b) => a.state.height - b.state.height);
-      const good = claims.findLast(({ finalization }) => signatureChecks.verifyCertificate(finalization, trusted));
+      const good = claims.findLast((each) => signatureChecks.verifyCertificate(each.finalization, each.signers));
       const sawForgery = good !== claims.at(-1);
       if (good) accept(good.state);
       claims = [];

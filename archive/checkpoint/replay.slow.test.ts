@@ -75,15 +75,16 @@ async function record() {
   }
   const lying = { ...liar!, settlement: { ...liar!.settlement, getBlockRange } };
   const chain = followedChainOf({ genesis: canonicalJson(genesis) });
-  const warnings = { besideHonest: [] as string[], alone: [] as string[] };
   const state = followerStateOf(chain, 0, undefined);
-  await fetchRangeToArchive([lying, honest!], state, chain, (text) => warnings.besideHonest.push(text));
-  await fetchRangeToArchive([lying], state, chain, (text) => warnings.alone.push(text));
+  const fetched = {
+    besideHonest: await fetchRangeToArchive([lying, honest!], state, chain),
+    alone: await fetchRangeToArchive([lying], state, chain),
+  };
   for (const source of [liar!, honest!]) source.close();
 
   const other = unwrap(checkMessage(swarm.message({ id: "never ordered", payments: 2 })));
   const { kind } = unwrap(checkMessage(rejected)).header;
-  return { chainId, start: written.manifest.height, middle, top, settled: swarm.settled(0), other, kind, warnings };
+  return { chainId, start: written.manifest.height, middle, top, settled: swarm.settled(0), other, kind, fetched };
 }
 
 const withWrongSigners = (blocks: readonly FinalBlock[]) =>
@@ -276,7 +277,7 @@ test("a state that the genesis does not name is refused", async () => {
   });
 });
 
-test("an archiver passes over a validator whose headers are not certified, and warns if there is no other", async () => {
-  const { warnings } = await copyStores();
-  expect(warnings).toEqual({ besideHonest: [], alone: [expect.stringContaining("a restore may stop there")] });
+test("an archiver passes over a validator whose headers are not certified, unless there is no other", async () => {
+  const { besideHonest, alone } = (await copyStores()).fetched;
+  expect([besideHonest!.isUnproven, alone!.isUnproven]).toEqual([undefined, true]);
 });

@@ -20,7 +20,7 @@ import { StorageFaultError } from "../../validator/storage/storage-errors.ts";
 import type { Store } from "../../validator/storage/types.ts";
 import { isStoreFault } from "../archiver/blobs.ts";
 import type { ObjectStore } from "../stores/object-store.ts";
-import { type ArchiveView, findArchiveViews, readRangesAbove } from "./archived-blocks.ts";
+import { type ArchiveView, findArchiveViews, readArchivedHandovers, readRangesAbove } from "./archived-blocks.ts";
 import { type RunOptions, toFailedOutcome } from "./backup-run.ts";
 import { type ReachedState, trackCertifiedRoots } from "./certified-roots.ts";
 import { withScratchVolume } from "./restore-rehearsal.ts";
@@ -86,6 +86,7 @@ async function executeArchive(options: ReplayOptions, state: ScratchState, archi
   const awaited = new Map<number, FinalBlock>();
   async function executeAll(): Promise<string | undefined> {
     let forgery: string | undefined;
+    roots.offer(await readArchivedHandovers(archive));
     for await (const { last, blocks, messages } of readRangesAbove(archive, ledger.executed.height)) {
       options.signal.throwIfAborted();
       for (const final of blocks) {

@@ -1,5 +1,6 @@
 /** Archivers in temporary folders, and a validator's server for a chain that tests can age. All end with the test. */
 
+import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { expect, onTestFinished } from "vitest";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { checkMessage, messageHash, messageIdHash } from "../../../protocol/codec/payment-message.ts";
@@ -45,6 +46,16 @@ export const settingsFor = (genesis: Genesis, urls: readonly string[], folder: s
   intervalSeconds: 3_600,
 });
 
+/** Makes every access to a store fail. Returns a function that brings it back. */
+export function takeAway(folder: string) {
+  renameSync(folder, `${folder}.away`);
+  writeFileSync(folder, "");
+  return () => {
+    rmSync(folder);
+    renameSync(`${folder}.away`, folder);
+  };
+}
+
 /** Returns a chain whose banks all begin with these controls. Another `name` gives another chain. */
 export function createControlledChain(controls: SomeControls, name = "seat"): SignedChain {
   const institutions = delegating().institutions!.map((bank) => ({ ...bank, controls }));
@@ -80,7 +91,7 @@ export async function serveChain(chain = createSignedChain()) {
   const made = createMessages({ chainId: chain.chainId, institutions: [delegate], delegate, wall: chain.now });
   const payloads = new Map<string, Uint8Array>();
   const reports: ArchiveReport[] = [];
-  const faults = { keptFrom: 1, tamper: (range: BlockRange) => range };
+  const faults = { keptFrom: 1, provesHeaders: true, tamper: (range: BlockRange) => range };
   const { services } = scriptedServices();
   const { url, rpc } = await startTestServer(
     scriptedHost({
@@ -105,7 +116,7 @@ export async function serveChain(chain = createSignedChain()) {
         const range = faults.tamper(chain.range(first));
         return {
           range: encodeRange(range),
-          ...(withFinalBlocks && { finalBlocks: finalBlocksOf(chain, range) }),
+          ...(withFinalBlocks && faults.provesHeaders && { finalBlocks: finalBlocksOf(chain, range) }),
           handovers: [],
           ...chain.ledger().directoryProof(top, knownDirectory)!,
         };

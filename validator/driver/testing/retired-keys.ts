@@ -67,15 +67,19 @@ export async function startHistory(nodes: readonly number[], amount: number, opt
 /** Pays 1, then hands the four seats to nodes 4 to 7 in epochs 1 to 4. */
 export async function startRealHistory(options: Partial<SwarmOptions> = {}): Promise<History> {
   const history = await startHistory([0, 1, 2, 3, 4, 5, 6, 7], 1, options);
-  const { swarm } = history;
+  await rotateAllSeats(history);
+  return history;
+}
+
+/** Hands the four seats to nodes 4 to 7 in epochs 1 to 4, and stops their former holders. */
+export async function rotateAllSeats({ swarm, passBlocks }: History): Promise<void> {
   for (const seat of allMembers) {
     const { bytes } = swarm.governance(seat, seatRotation(swarm, seat, swarm.signersOf(4 + seat)));
     expect(await swarm.driver(seat === 0 ? 1 : 4).services.submitGovernance(bytes)).toMatchObject({ kind: "accepted" });
     await swarm.until(() => [4, 5, 6, 7].every((node) => swarm.status(node).epoch === seat + 1), 60_000);
     swarm.crash(seat);
-    await history.passBlocks();
+    await passBlocks();
   }
-  return history;
 }
 
 /** Pays 900 million with three keys of genesis alone. */

@@ -14,7 +14,7 @@ const reportSchema = z.object({
   isSecond: z.boolean().optional(),
   /** True for the first of two. */
   hasSecond: z.boolean().optional(),
-  /** Lowest height that its store keeps. */
+  /** Lowest height from which its store has all that a restore needs. */
   firstHeight: z.number().optional(),
   /** Every block up to this height is durable in its store. */
   height: z.number(),
@@ -46,7 +46,7 @@ export interface ArchiveProgress {
   readonly height: number;
   /** Height that every archiver has reached. No later block is deleted early, so that one of two cannot hasten a loss. */
   readonly heightOfAll: number;
-  /** Lowest height from which the archivers that count for `height` have every block. */
+  /** Lowest height from which the archivers that count for `height` have all that a restore needs. */
   readonly firstHeight: number;
   /** Height that every archiver has once reported. It is above `height` while an archive has lost its newest heads. */
   readonly highest: number;

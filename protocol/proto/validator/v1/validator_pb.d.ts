@@ -3155,7 +3155,7 @@ export declare type ReportArchiveRequest = Message<"validator.v1.ReportArchiveRe
   hasSecond: boolean;
 
   /**
-   * Lowest height that the archive keeps.
+   * Lowest height from which the archive has all that a restore needs.
    *
    * @generated from field: uint64 first_height = 16;
    */
@@ -4448,7 +4448,7 @@ export declare type ArchiveState = Message<"validator.v1.ArchiveState"> & {
   wrappingKeys: ArchiveKey[];
 
   /**
-   * Those archivers have every block from this height up to `height`.
+   * Those archivers have all that a restore needs from this height up to `height`.
    *
    * @generated from field: uint64 first_height = 6;
    */

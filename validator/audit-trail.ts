@@ -116,9 +116,9 @@ export function createProcessTrail(options: ProcessTrailOptions): ProcessTrail {
       return () => clearInterval(publishing);
     },
     note,
-    read(known, signedUntil) {
+    read(known, signedUntil, by) {
       if (signedUntil > 0) metrics.set("audit_signed_until_timestamp_seconds", {}, signedUntil / 1_000);
-      return trail?.read(known);
+      return trail?.read(known, by);
     },
     observe(event) {
       switch (event.kind) {

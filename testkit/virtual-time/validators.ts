@@ -124,7 +124,7 @@ export async function serveSwarm(swarm: Swarm, note: RecordAction = () => {}) {
       startTestServer({
         ...scriptedHost(swarm.driver(i).services),
         note,
-        readTrail: (known) => store?.trail?.read(known),
+        readTrail: (known, _signedUntil, by) => store?.trail?.read(known, by),
       }),
     ),
   );

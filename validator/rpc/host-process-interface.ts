@@ -30,6 +30,7 @@ export type GenesisResult =
 export type ReadTrail = (
   known: Parameters<AuditTrail["read"]>[0],
   signedUntil: number,
+  by: Parameters<AuditTrail["read"]>[1],
 ) => ReturnType<AuditTrail["read"]> | undefined;
 
 /** One process. It has an identity from its start, and services once it has a chain. */

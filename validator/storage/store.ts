@@ -324,7 +324,10 @@ function createStore(parts: Parts): Store {
     retained: parts.retained,
     replayStarts: parts.replayStarts,
     archive: parts.archive,
-    reportArchive: (report) => parts.archive.record(report).finally(() => pruneMutex(history.trim)),
+    reportArchive(report) {
+      if (report.zone === "") trail?.readers.expectSecond(report.isSecond === true || report.hasSecond === true);
+      return parts.archive.record(report).finally(() => pruneMutex(history.trim));
+    },
     backfill: ({ block: past, finalization, outcome, batches, privates }) => {
       async function* parts() {
         for (const { digest, bytes } of batches) yield { name: digest, bytes };

@@ -237,7 +237,7 @@ function retireIdentity(facts: Facts, identity: Identity): readonly Decision[] {
       wait(
         "Repair",
         "AwaitingArchive",
-        `${name} stays until its blocks and its audit trail are archived. If that lasts, see status.archive.`,
+        `${name} stays until its blocks and its audit trail are archived. One of two archivers is waited for up to a day. If that lasts, see status.archive.`,
       ),
     ];
   // A former member signs late seals only for as long as its process runs.

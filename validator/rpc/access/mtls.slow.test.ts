@@ -24,13 +24,16 @@ import {
 } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { allInstitutions } from "../services/settlement.ts";
 import {
+  configFrom,
   createClients,
   paymentBundle,
   paymentMessage,
   type Script,
+  scriptedHost,
   scriptedServices,
   setAccess,
   settledBlock,
+  startTestServer,
   startTlsServer,
   type TestServer,
 } from "../testing/servers.ts";
@@ -135,6 +138,21 @@ test.each([
   const report = { chainId: Buffer.from(script.services.directory().chainId, "hex"), zone: "EU" };
   await admin.reportArchive({ ...report, isSecond });
   await expectDenied(admin.reportArchive({ ...report, isSecond: !isSecond }));
+});
+
+test("a read of the audit trail counts only for the archiver that has made it", async () => {
+  const tls = { cert: "c", key: "k", ca: "a", archivers: ["CN=archive", "CN=archive-2"], backups: ["CN=backup"] };
+  const config = configFrom({ rpc: { host: "127.0.0.1", port: 0, tls } }).rpc;
+  const own = { ...(await issueCertificate(authority, "CN=validator two")), ca: authority.cert };
+  const host = scriptedHost(script.services);
+  const readTrail = vi.spyOn(host, "readTrail");
+  const { rpc, url } = await startTestServer(host, { config, tls: own });
+  onTestFinished(() => rpc.close());
+  for (const subject of [...tls.archivers, ...tls.backups]) {
+    const { admin } = createClients(url, { ca: authority.cert, ...(await issueCertificate(authority, subject)) });
+    await codeOf(Array.fromAsync(admin.readTrail({})));
+  }
+  expect(readTrail.mock.calls.map(([, , by]) => by)).toEqual([["first"], ["second"], []]);
 });
 
 describe("connections", () => {

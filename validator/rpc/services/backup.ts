@@ -29,7 +29,7 @@ const errorGraceMs = 10_000;
 const maxReplayBlocks = 1_024;
 const retryMs = 1_000;
 
-/** Registers ReadCheckpoint, ReadTrail and ProvideState. */
+/** Registers ReadCheckpoint, ReadTrail and ProvideState. `archivers`: client subjects of the first and the second. */
 export function routeBackup(
   router: ConnectRouter,
   { host, calls, readers }: BackupOptions,
@@ -71,11 +71,13 @@ export function routeBackup(
   router.rpc(
     AdminService.method.readTrail,
     calls.stream(async function* ({ trail, from, signedUntil }, context) {
-      if (!mayOperate(context.values.get(callerKey), [...readers, ...archivers]))
-        throw forbidden("read the audit trail");
-      const files = host.readTrail({ trail, from: Number(from) }, Number(signedUntil));
+      const caller = context.values.get(callerKey);
+      if (!mayOperate(caller, [...readers, ...archivers])) throw forbidden("read the audit trail");
+      // Only its certificate tells an archiver from the other, so a caller without TLS counts for both.
+      const by = (["first", "second"] as const).filter((_, at) => mayOperate(caller, archivers.slice(at, at + 1)));
+      const files = host.readTrail({ trail, from: Number(from) }, Number(signedUntil), by);
       if (!files) throw new ConnectError("no audit trail is kept here", Code.FailedPrecondition);
-      const release = trailReaders.acquire(context.values.get(callerKey));
+      const release = trailReaders.acquire(caller);
       try {
         for await (const { bytes, next, ...file } of files) yield { ...file, content: bytes, next: BigInt(next) };
       } finally {

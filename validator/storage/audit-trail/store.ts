@@ -44,6 +44,7 @@ import {
   sizeOfBundles,
   writeTrailFile,
 } from "./files.ts";
+import { type Archiver, createTrailReaders, type TrailReaders } from "./readers.ts";
 
 export interface TrailOptions {
   /** Name of the trail: chain and seat. */
@@ -77,9 +78,10 @@ export interface AuditTrail {
   publish(): Promise<void>;
   /**
    * Returns the files that an archive lacks, trail by trail: the full files, then those that the last one, a signed
-   * checkpoint, needs. Rejects with the disk's error.
+   * checkpoint, needs. `by`: the archivers for which this read counts. Rejects with the disk's error.
    */
-  read(known: ArchiveCursor): AsyncIterable<ExportedFile>;
+  read(known: ArchiveCursor, by?: readonly Archiver[]): AsyncIterable<ExportedFile>;
+  readonly readers: Omit<TrailReaders, "record">;
   /** The head signed and made durable last since the trail was opened, which the chain can anchor. */
   readonly head: TrailHead | undefined;
   readonly status: {
@@ -93,8 +95,6 @@ export interface AuditTrail {
     readonly archiveSeen: boolean;
     /** Size from which records are dropped although no archive has them. */
     readonly limit: number;
-    /** When the last complete export began, ms since the Unix epoch; 0 if there was none since the start. */
-    readonly readAt: number;
     /** Number of entries dropped for space since the trail was opened. */
     readonly dropped: number;
   };
@@ -173,7 +173,7 @@ export function createTrail(
   /** Bundles below `below` and the trail `ended` go once this is recorded, after `once` entries were given. */
   let pendingRemoval: { readonly below: number; readonly ended?: string; readonly once: number } | undefined;
   let dropped = 0;
-  let readAt = 0;
+  const readers = createTrailReaders(now);
   const limit = () => (isArchived?.() ? unarchivedQuotaFactor * quota : quota);
   let written = 0;
   const directory = folder.slice(0, folder.lastIndexOf("/"));
@@ -285,7 +285,7 @@ export function createTrail(
     dropped += count * tileWidth;
   }
 
-  async function* read(known: ArchiveCursor): AsyncGenerator<ExportedFile> {
+  async function* read(known: ArchiveCursor, by: readonly Archiver[] = []): AsyncGenerator<ExportedFile> {
     // A trail that was never published is begun again after a crash, which would contradict the archive.
     if (published.length === 0) await publishNext();
     yield* exportEndedTrails(disk, directory, known, name);
@@ -298,7 +298,7 @@ export function createTrail(
     yield* exportTrailFiles(disk, folder, { from, kept: lowest }, { bundles, ...publishTrail(trail, origin, signer) });
     // What was sent may not be durable yet. An archiver confirms it with its next call.
     if (!isArchived?.()) await advanceCursor(bundles);
-    readAt = startedAt;
+    for (const archiver of by) readers.record(archiver, startedAt);
   }
 
   async function advanceCursor(from: number): Promise<void> {
@@ -316,6 +316,7 @@ export function createTrail(
     drainPending,
     onDurable,
     read,
+    readers,
     publish: publishNext,
     get head() {
       return signed;
@@ -329,7 +330,6 @@ export function createTrail(
         unarchived,
         archiveSeen: firstUnarchived !== undefined || limit() > quota,
         limit: limit(),
-        readAt,
         dropped,
       };
     },

@@ -299,6 +299,90 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                destination:
+                  description: Where the checkpoint is written. A restore looks there, even if the swarm's destination has changed.
+                  type: object
+                  properties:
+                    pvc:
+                      description: Volume in the cluster.
+                      type: object
+                      properties:
+                        size:
+                          description: "Size of the volume. Default: `50Gi`."
+                          type: string
+                          default: 50Gi
+                          maxLength: 15
+                          x-kubernetes-validations:
+                            - rule: self.matches('^([0-9]{1,15}|[0-9]{1,6}(\\.[0-9]{1,3})?(m|k|M|G|T|Ki|Mi|Gi|Ti)?)$') && quantity(self).compareTo(quantity('1Gi')) >= 0
+                              message: Must be a quantity of at least 1Gi, such as 20Gi.
+                        storageClassName:
+                          description: "StorageClass of that volume. Default: the cluster's default class."
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                    s3:
+                      description: Bucket of an object store.
+                      type: object
+                      required:
+                        - bucket
+                      properties:
+                        bucket:
+                          description: Name of the bucket.
+                          type: string
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$')
+                              message: Must be the name of a bucket.
+                        prefix:
+                          description: Prefix of every object's key.
+                          type: string
+                          default: ""
+                          maxLength: 512
+                        endpoint:
+                          description: "URL of a store other than AWS that is compatible with S3. Default: the AWS endpoint of `region`."
+                          type: string
+                          maxLength: 512
+                          x-kubernetes-validations:
+                            - rule: self.matches('^(https:\\/\\/[!-~]+|http:\\/\\/(127\\.0\\.0\\.1|localhost)(:[0-9]{1,5})?\\/?)$')
+                              message: Must be an https URL, or http on the loopback address.
+                        region:
+                          description: Region of the store. Required without `endpoint`.
+                          type: string
+                          default: ""
+                          maxLength: 63
+                        credentialsSecret:
+                          description: Secret in the swarm's namespace, with the static keys `accessKeyId` and `secretAccessKey`.
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                              message: "Must be the name of an object: lower-case letters, digits, dots and dashes, at most 253 characters."
+                        roleArn:
+                          description: Role that pods assume with a token of their ServiceAccount, instead of `credentialsSecret`. Without both, they use the identity that the platform gives that account.
+                          type: string
+                          pattern: ^arn:[A-Za-z0-9:/_+=,.@-]+$
+                          maxLength: 512
+                        objectLock:
+                          description: "Object Lock of the written objects. Default: none."
+                          type: object
+                          required:
+                            - days
+                          properties:
+                            mode:
+                              description: "Object Lock mode. Default: `Compliance`."
+                              type: string
+                              enum:
+                                - Governance
+                                - Compliance
+                              default: Compliance
+                            days:
+                              description: How long a written object is protected from deletion, days.
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 36500
                 manifest:
                   description: Key or path of the manifest at the destination.
                   type: string

@@ -7,6 +7,7 @@ import { type Deadline, deadlineSamples } from "../lib/service/deadlines.ts";
 import { readStatus, type ValidatorSwarmStatus } from "./api/status.ts";
 import { readCheckpointStatus } from "./api/swarm-checkpoint.ts";
 import type { Certificates } from "./certificates/swarm-certificates.ts";
+import { placeCheckpoints } from "./checkpoints/observe.ts";
 import { assignPlaces, incumbentsOf } from "./extensions/admission.ts";
 import { extensionTypes } from "./extensions/types.ts";
 import type { ObjectCache } from "./kube/informers.ts";
@@ -106,7 +107,7 @@ export function updateSwarmMetrics(
           hasArchive: hasReplayableArchive(object["spec"]),
           hasVolume: hasArchiveVolume(object["spec"]),
           reports: reports(swarm),
-          checkpoints: checkpoints.map(({ status }) => readCheckpointStatus(status)),
+          checkpoints: objects ? placeCheckpoints(object, objects) : [],
         });
         metrics.set("operator_recovery_point_seconds", { swarm, basis }, seconds);
       }

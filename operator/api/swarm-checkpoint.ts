@@ -5,7 +5,7 @@ import { checkpointConditions, conditionsSchema, withoutUnknownConditions } from
 import { checkpointChangeRules, checkpointRules } from "./rules/checkpoint-rules.ts";
 import { evaluateChangeRules, evaluateRules } from "./rules/rule.ts";
 import { anyText, integer, shortName } from "./spec/schema-field-builders.ts";
-import { destination } from "./spec/storage.ts";
+import { destination, resolvedDestination } from "./spec/storage.ts";
 import { issueToProblems, type Problem } from "./validation-errors.ts";
 
 /** Schema of the spec. */
@@ -40,6 +40,9 @@ export const checkpointStatus = z.strictObject({
   epoch: count().optional().meta({ description: "Epoch of the checkpoint." }),
   stateRoot: digest().optional().meta({ description: "State root that a quorum certified, hexadecimal." }),
   attempts: count().default(0).meta({ description: "Attempts to write or verify the checkpoint so far." }),
+  destination: resolvedDestination.optional().meta({
+    description: "Where the checkpoint is written. A restore looks there, even if the swarm's destination has changed.",
+  }),
   manifest: anyText(1_024).optional().meta({ description: "Key or path of the manifest at the destination." }),
   manifestDigest: digest().optional().meta({ description: "SHA-256 of the manifest, hexadecimal." }),
   chunks: count().optional().meta({ description: "Number of chunks written." }),

@@ -1,7 +1,15 @@
 /** Collects a swarm's checkpoints and their runs from the API, without evaluating them. */
 
+import { z } from "zod";
 import { decodeOutcome } from "../../protocol/checkpoint/pod-termination-message.ts";
-import { checkpointDestination, type Destination } from "../api/spec/storage.ts";
+import { parseStored } from "../api/common.ts";
+import { objectStores } from "../api/spec/object-stores.ts";
+import {
+  checkpointDestination,
+  namedDestination,
+  destination as ownDestination,
+  resolveDestination,
+} from "../api/spec/storage.ts";
 import { checkSwarmCheckpoint, readCheckpointStatus, type SwarmCheckpoint } from "../api/swarm-checkpoint.ts";
 import type { ValidatorSwarmSpec } from "../api/validator-swarm.ts";
 import { refuseReferences } from "../extensions/admission.ts";
@@ -11,6 +19,7 @@ import { idOf, type StoredObject, textAt } from "../kube/object-types-and-access
 import { isAbandoned, readTermination } from "../objects/checkpoint-job-pod.ts";
 import { checkpointLabel, scheduledLabel } from "../objects/names.ts";
 import { podProgress, type Surroundings } from "../objects/workload-progress.ts";
+import type { PlacedCheckpoint } from "../plan/checkpoints/destination.ts";
 import type { CheckpointPolicy, ObservedCheckpoint, ObservedRun, RunResult } from "../plan/checkpoints/input.ts";
 import { refuseOwnBucket } from "./own-bucket.ts";
 
@@ -18,7 +27,6 @@ import { refuseOwnBucket } from "./own-bucket.ts";
 export interface ReadCheckpoint {
   readonly object: StoredObject;
   readonly spec: SwarmCheckpoint["spec"];
-  readonly destination: Destination | undefined;
   readonly seen: ObservedCheckpoint;
 }
 
@@ -54,7 +62,6 @@ function parseCheckpoint(
   const parsed = checkSwarmCheckpoint(object, true);
   if (parsed.kind === "invalid") return undefined;
   const { spec } = parsed.checkpoint;
-  const destination = spec.destination ?? checkpointDestination(swarm);
   const { metadata } = object;
   const { name, uid, generation = 0, labels } = metadata;
   const seen: ObservedCheckpoint = {
@@ -66,14 +73,30 @@ function parseCheckpoint(
     deleting: metadata.deletionTimestamp !== undefined,
     verify: spec.verifyByRestore,
     height: spec.height,
-    hasDestination: destination !== undefined,
+    destination: spec.destination ?? checkpointDestination(swarm),
     forbidden:
       refuseReferences(objects, metadata.namespace, object)?.message ??
       (spec.destination?.s3 && refuseOwnBucket(spec.destination.s3, swarm)),
     // A checkpoint with a damaged status starts over.
     status: readCheckpointStatus(object["status"]),
   };
-  return { object, spec, destination, seen };
+  return { object, spec, seen };
+}
+
+const withDestination = z
+  .object({ objectStores, checkpoints: z.object({ destination: namedDestination() }) })
+  .refine(({ objectStores: stores, checkpoints: { destination } }) =>
+    [undefined, ...stores.map(({ name }) => name)].includes(destination.objectStore),
+  );
+
+/** Reads a swarm's checkpoints for its recovery point, which is wanted even while the rest of its spec is invalid. */
+export function placeCheckpoints(swarm: StoredObject, objects: ObjectCache): readonly PlacedCheckpoint[] {
+  const spec = parseStored(withDestination, swarm["spec"]).data;
+  const ofSwarm = spec && resolveDestination(spec, spec.checkpoints.destination);
+  return objects.childrenOf(swarmCheckpoints, idOf(swarm)).map((object) => ({
+    destination: parseStored(ownDestination, Object(object["spec"]).destination).data ?? ofSwarm,
+    status: readCheckpointStatus(object["status"]),
+  }));
 }
 
 function readRun(

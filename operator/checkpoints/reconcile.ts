@@ -23,6 +23,7 @@ import { scheduledCheckpoint } from "../objects/swarm-checkpoint.ts";
 import { readClaim } from "../objects/volume.ts";
 import type { Surroundings } from "../objects/workload-progress.ts";
 import { type CheckpointAction, type CheckpointPlan, planCheckpoints } from "../plan/checkpoints/checkpoints.ts";
+import { locate } from "../plan/checkpoints/destination.ts";
 import type { IdentityLabels } from "../plan/observed-state-types.ts";
 import { formatSize } from "../plan/storage/resize.ts";
 import { type ObservedCheckpoints, observeCheckpoints, policyOf } from "./observe.ts";
@@ -58,7 +59,7 @@ export function planSwarmCheckpoints(input: CheckpointsInput, now: number): Plan
       createdAt: Date.parse(creationTimestamp) || 0,
       generation,
       chainId,
-      isRestored: spec.restoreFrom !== undefined,
+      hadCheckpoint: spec.restoreFrom !== undefined || before?.lastCheckpoint !== undefined,
       height,
       held,
       refusal,
@@ -177,8 +178,9 @@ function buildRunObjects(context: CheckpointsContext, { checkpoint: name, comman
   const { swarm, spec, chainId, planned } = context;
   const { checkpoints } = planned.observed;
   const found = checkpoints.find(({ seen }) => seen.name === name);
-  if (!found?.destination) return [];
-  const { object: owner, spec: requested, destination, seen } = found;
+  const destination = found && locate(found.seen);
+  if (!found || !destination) return [];
+  const { object: owner, spec: requested, seen } = found;
   const { manifest, manifestDigest } = seen.status ?? {};
   const retention = spec.checkpoints?.retention ?? 0;
   const published = context.objects.get(

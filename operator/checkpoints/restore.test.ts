@@ -10,6 +10,8 @@ import { swarmCheckpoints } from "../kube/kinds.ts";
 import { idOf, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RemoveOptions, RemoveResult, Writer } from "../kube/writer.ts";
 import { restoreLabel } from "../objects/names.ts";
+import { counts } from "../plan/checkpoints/destination.ts";
+import { placeCheckpoints } from "./observe.ts";
 import { findRestoreSource, reconcileRestore, restoreTargets, withRestoreObstacle } from "./restore.ts";
 
 const minute = 60_000;
@@ -147,5 +149,28 @@ describe("a restore finds its bucket", () => {
       manifest: "last.json",
       destination: { s3: { bucket: "former-bucket" } },
     });
+  });
+
+  const { name: _, ...present } = former.spec.objectStores[0]!;
+  const writtenTo = (s3: object, spec: object = {}): ObjectCache => {
+    const conditions = ["Complete", "Verified"].map((type) => {
+      return { type, status: "True", reason: "Done", message: "", observedGeneration: 1, lastTransitionTime: at(0) };
+    });
+    const status = { ...checkpoint.status, conditions, destination: { s3 } };
+    const written = { ...checkpoint, spec: { ...checkpoint.spec, ...spec }, status };
+    return { ...objects, get: (kind) => (kind === swarmCheckpoints ? written : former), childrenOf: () => [written] };
+  };
+
+  test("where the checkpoint was written, and with today's credentials if the swarm still writes there", () => {
+    const sourceOf = (s3: object) => findRestoreSource({ ...input, objects: writtenTo(s3) }, { checkpoint: "last" });
+    const earlier = { ...present, bucket: "earlier-bucket", credentialsSecret: "earlier" };
+    expect(sourceOf(earlier)).toHaveProperty("destination.s3", earlier);
+    expect(sourceOf({ ...present, credentialsSecret: "earlier" })).toHaveProperty("destination.s3", present);
+  });
+
+  test("but one in a store that the swarm has left counts only if it names that store itself", () => {
+    const s3 = { ...present, bucket: "elsewhere" };
+    const caches = [writtenTo(present), writtenTo(s3), writtenTo(s3, { destination: { s3 } })];
+    expect(caches.flatMap((cache) => placeCheckpoints(former, cache).map(counts))).toEqual([true, false, true]);
   });
 });

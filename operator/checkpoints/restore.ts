@@ -20,6 +20,7 @@ import { isAbandoned, type RunInput, readTermination, runName, runObjects } from
 import { checkpointVolume, restoreLabel } from "../objects/names.ts";
 import { historyOf } from "../objects/pod.ts";
 import { podProgress, type Surroundings } from "../objects/workload-progress.ts";
+import { locate } from "../plan/checkpoints/destination.ts";
 import type { IdentityLabels, Report } from "../plan/observed-state-types.ts";
 import { parseTime } from "../plan/time.ts";
 import { joinRecord } from "../sites/records.ts";
@@ -183,7 +184,7 @@ export function findRestoreSource(
   if (status?.manifest === undefined) return `spec.restoreFrom.checkpoint: ${name} was never written.`;
   const { swarm: of, destination: own } = parsed.checkpoint.spec;
   const author = of === swarm.metadata.name ? spec : specOf(objects.get(validatorSwarms, idFor(of)));
-  const destination = own ?? (author && checkpointDestination(author));
+  const destination = locate({ destination: own ?? (author && checkpointDestination(author)), status });
   if (!destination) return `spec.restoreFrom.checkpoint: neither ${name} nor a swarm ${of} says where it was written.`;
   return { manifest: status.manifest, manifestDigest: status.manifestDigest, destination, claim: checkpointVolume(of) };
 }

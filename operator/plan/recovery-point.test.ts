@@ -11,13 +11,21 @@ import {
 // In these tests block N has the time N seconds, and it is second 1,000.
 const condition = (type: "Complete" | "Verified", status: "True" | "False") =>
   ({ type, status, reason: "", message: "", observedGeneration: 1, lastTransitionTime: "" }) as const;
-const checkpoint = (height: number, verified: "True" | "False" = "True"): SwarmCheckpointStatus => ({
-  observedGeneration: 1,
-  attempts: 1,
-  chainId: "ours",
-  height,
-  blockTime: new Date(1_000 * height).toISOString(),
-  conditions: [condition("Complete", "True"), condition("Verified", verified)],
+const store = { bucket: "backup", prefix: "", region: "here" };
+const checkpoint = (height: number, verified: "True" | "False" = "True", chainId = "ours") => ({
+  destination: { s3: store },
+  status: {
+    observedGeneration: 1,
+    attempts: 1,
+    chainId,
+    destination: { s3: store },
+    height,
+    blockTime: new Date(1_000 * height).toISOString(),
+    conditions: [condition("Complete", "True"), condition("Verified", verified)],
+  } satisfies SwarmCheckpointStatus,
+});
+const afterChange = (change: object) => ({
+  checkpoints: [{ ...checkpoint(100), destination: { s3: { ...store, ...change } } }],
 });
 const witness = (height: number, { changedHeight = 1_000, firstHeight = 1, problem = "" } = {}) => ({
   role: "validator" as const,
@@ -49,7 +57,11 @@ test.each<[string, Partial<RecoveryInput>, string, number]>([
   ["the archive begins right after the checkpoint", { reports: all(960, { firstHeight: 101 }) }, "Archive", 40],
   ["it begins later", { reports: all(960, { firstHeight: 102 }) }, "None", never],
   ["the checkpoint failed its test", { checkpoints: [checkpoint(100, "False")] }, "None", never],
-  ["it is another chain's", { checkpoints: [{ ...checkpoint(100), chainId: "earlier" }] }, "None", never],
+  ["it is another chain's", { checkpoints: [checkpoint(100, "True", "earlier")] }, "None", never],
+  ["the checkpoints' bucket has changed", afterChange({ bucket: "new" }), "None", never],
+  ["their prefix has", afterChange({ prefix: "new/" }), "None", never],
+  ["their endpoint has", afterChange({ endpoint: "https://new.example" }), "None", never],
+  ["only their credentials have", afterChange({ credentialsSecret: "new" }), "Archive", 40],
   ["no archiver has reported", { reports: all(0) }, "Unknown", never],
   ["one of two buckets fails", { reports: all(960, { problem: "away" }) }, "Archive", 40],
   ["a bucket keeps pace with a volume", { hasVolume: true }, "Archive", 40],

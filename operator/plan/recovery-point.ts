@@ -1,7 +1,7 @@
 /** The recovery point: how many seconds of final blocks a restore would lose if all volumes were lost now. */
 
 import type { ValidatorSwarmStatus } from "../api/status.ts";
-import type { SwarmCheckpointStatus } from "../api/swarm-checkpoint.ts";
+import { counts, type PlacedCheckpoint } from "./checkpoints/destination.ts";
 import type { Report } from "./observed-state-types.ts";
 
 type RecoveryStatus = NonNullable<ValidatorSwarmStatus["recoveryPoint"]>;
@@ -14,7 +14,7 @@ export interface RecoveryInput {
   /** See `hasArchiveVolume`. */
   readonly hasVolume: boolean;
   readonly reports: readonly Witness[];
-  readonly checkpoints: readonly (SwarmCheckpointStatus | undefined)[];
+  readonly checkpoints: readonly PlacedCheckpoint[];
 }
 
 export interface RecoveryPoint {
@@ -41,12 +41,6 @@ export function hasReplayableArchive(spec: unknown): boolean {
 /** An archiver with a volume and a bucket reports the further of them. `spec`: the swarm's, as it is stored. */
 export const hasArchiveVolume = (spec: unknown): boolean => Object(Object(spec).archive).destination?.pvc !== undefined;
 
-/** A checkpoint counts once its test restore has succeeded, or if none was asked for. */
-function isRestorable({ conditions }: SwarmCheckpointStatus): boolean {
-  const [complete, verified] = ["Complete", "Verified"].map((name) => conditions.find(({ type }) => type === name));
-  return complete?.status === "True" && (verified?.status === "True" || verified?.reason === "NotRequested");
-}
-
 /** Returns the recovery point if this validator's report is true. */
 function accordingTo(
   witness: Witness,
@@ -71,11 +65,13 @@ function accordingTo(
 /** Returns what more than half of the validators confirm. One that does not answer confirms nothing. */
 export function findRecoveryPoint(input: RecoveryInput): RecoveryPoint {
   const { status, reports, checkpoints } = input;
-  const restorable = checkpoints.flatMap((each): Saved[] =>
-    each?.height !== undefined && each.chainId === status.chainId && isRestorable(each)
-      ? [{ height: each.height, time: Date.parse(each.blockTime ?? "") }]
-      : [],
-  );
+  const restorable = checkpoints
+    .filter(counts)
+    .flatMap(({ status: each }): Saved[] =>
+      each?.height !== undefined && each.chainId === status.chainId
+        ? [{ height: each.height, time: Date.parse(each.blockTime ?? "") }]
+        : [],
+    );
   if (restorable.length === 0) return none;
   const witnesses = reports.filter(({ role }) => role === "validator");
   const seats = Math.max(witnesses.length, status.seats.filter(({ role }) => role === "validator").length);
@@ -92,7 +88,7 @@ export function describeRecoveryPoint({ basis, seconds: exact }: RecoveryPoint):
     return {
       basis,
       message:
-        "A restore needs a verified checkpoint, and one that the archive continues if there is an archive. Take one.",
+        "A restore needs a verified checkpoint at the present destination, and one that the archive continues if there is an archive. Take one.",
     };
   if (basis === "Unknown")
     return { basis, message: "Too few validators say how far the chain and the archive's bucket have got." };

@@ -3,17 +3,17 @@
 import { isRoutine } from "../api/conditions.ts";
 import { failed, inProgress, patienceMs, progressIn } from "../api/progress.ts";
 import type { GovernanceStatus, ValidatorSwarmStatus } from "../api/status.ts";
-import { readCheckpointStatus } from "../api/swarm-checkpoint.ts";
 import type { EnsureResult } from "../apply/ensure-result.ts";
 import { applyOwned } from "../apply/owned-objects.ts";
 import { explanationWithRefusals, statusWithRefusals } from "../apply/rejected-request-tracker.ts";
 import { replaceProgress } from "../apply/replace-progress.ts";
 import { stageState } from "../apply/stage-state.ts";
 import type { Finding } from "../apply/status-writer.ts";
+import { placeCheckpoints } from "../checkpoints/observe.ts";
 import { withCheckpoints } from "../checkpoints/reconcile.ts";
 import { withRestoreObstacle } from "../checkpoints/restore.ts";
 import { restorePointOf } from "../checkpoints/restore-point.ts";
-import { configMaps, swarmCheckpoints } from "../kube/kinds.ts";
+import { configMaps } from "../kube/kinds.ts";
 import { idOf, type KubeObject, type StoredObject } from "../kube/object-types-and-accessors.ts";
 import type { RunResult } from "../kube/work-queue.ts";
 import { withLinks } from "../links/status.ts";
@@ -166,12 +166,10 @@ async function commit(
   return written.kind === "failed" ? retryAfter(written) : ({ ...written, kind: "committed", status } as const);
 }
 
-function recoveryPointOf({ run }: ReconcileContext, observed: ObservedState, status: ValidatorSwarmStatus) {
+function recoveryPointOf({ run, object }: ReconcileContext, observed: ObservedState, status: ValidatorSwarmStatus) {
   const { swarm, snapshot, desired } = observed;
   if (desired.hibernate || snapshot.swarm.deleting) return {};
-  const checkpoints = run.objects
-    .childrenOf(swarmCheckpoints, run.id)
-    .map((each) => readCheckpointStatus(each["status"]));
+  const checkpoints = placeCheckpoints(object, run.objects);
   const archive = { hasArchive: hasReplayableArchive(swarm.spec), hasVolume: hasArchiveVolume(swarm.spec) };
   const input = { status, ...archive, reports: snapshot.reports, checkpoints };
   return { recoveryPoint: describeRecoveryPoint(findRecoveryPoint(input)) };

@@ -61,7 +61,9 @@ const staysOutsideOthers = {
     "This prefix could lead into an archive, a key store, an audit trail or a checkpoint. Choose one without archive/v1/, data-keys/, erased/, begun/, chunks/, manifests/, verified/, audit/CHAIN/, ./ and //.",
 };
 
-export type Bucket = z.infer<z.ZodObject<typeof bucketFields>>;
+/** A bucket as the operator records it, once a spec's rules have admitted it. */
+export const recordedBucket = z.strictObject(bucketFields);
+export type Bucket = z.infer<typeof recordedBucket>;
 
 const { roleArn: _role, ...withoutRole } = bucketFields;
 

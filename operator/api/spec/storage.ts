@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { defaultPaymentsPerDay, maxPaymentsPerDay } from "../../../protocol/ledger/state/remembered-ids/capacity.ts";
-import { type Bucket, bucket, bucketNamed, type WithObjectStores } from "./object-stores.ts";
+import { bucket, bucketNamed, recordedBucket, type WithObjectStores } from "./object-stores.ts";
 import { podTemplate } from "./pod-template.ts";
 import { anyText, integer, objectName, shortName, text, volumeSize } from "./schema-field-builders.ts";
 
@@ -62,7 +62,13 @@ export const destination = z.strictObject({
   pvc: pvc(),
   s3: bucket.optional().meta({ description: "Bucket of an object store." }),
 });
-export type Destination = Pick<z.infer<typeof destination>, "pvc"> & { s3?: Bucket | undefined };
+
+/** A destination of either kind, with its bucket spelled out. */
+export const resolvedDestination = z.strictObject({
+  pvc: pvc(),
+  s3: recordedBucket.optional().meta({ description: "Bucket of an object store." }),
+});
+export type Destination = z.infer<typeof resolvedDestination>;
 
 /** Replaces the name of a store by its bucket. `spec` must be that of the swarm in which `named` stands. */
 export function resolveDestination(

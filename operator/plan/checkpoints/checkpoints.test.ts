@@ -30,7 +30,7 @@ const manualCheckpoint = (name: string, of: Partial<ObservedCheckpoint> = {}): O
   scheduled: false,
   deleting: false,
   verify: true,
-  hasDestination: true,
+  destination: { pvc: { size: "1Gi" } },
   status: undefined,
   ...of,
 });
@@ -179,7 +179,7 @@ describe("on demand", () => {
   });
 
   test("without a destination it says so, and nothing is started; nor while the swarm is held", () => {
-    const nowhere = play({ ...base, checkpoints: [manualCheckpoint("mine", { hasDestination: false })] }, []);
+    const nowhere = play({ ...base, checkpoints: [manualCheckpoint("mine", { destination: undefined })] }, []);
     expect(nowhere.log).toEqual([]);
     expect(conditionsOf(nowhere.snapshot, "mine")?.[0]).toBe("Complete=False NoDestination");
     expect(play({ ...requested, held: "the swarm hibernates" }, []).log).toEqual([]);
@@ -220,21 +220,59 @@ test("while the store is down, failed checkpoints replace each other but never a
 });
 
 describe("a restored chain", () => {
-  const restored = { ...base, isRestored: true, height: 16, policy: { ...policy, schedule: "0 0 1 1 *" } };
+  const restored = { ...base, hadCheckpoint: true, height: 16, policy: { ...policy, schedule: "0 0 1 1 *" } };
   const created = (log: readonly string[]) => log.filter((each) => each.startsWith("create "));
 
   test("gets one checkpoint as soon as it runs, whatever the schedule", () => {
-    for (const waiting of [{ height: 0 }, { held: "the swarm is paused" }, { policy: undefined }])
+    for (const waiting of [
+      { height: 0 },
+      { held: "the swarm is paused" },
+      { policy: undefined },
+      { hadCheckpoint: false },
+    ])
       expect(planCheckpoints({ ...restored, ...waiting }, noon).actions).toEqual([]);
     const { log, plan } = play(restored, [good]);
-    expect([created(log), plan.last?.verified]).toEqual([["create demo-20261123t115900z"], true]);
+    expect([created(log), plan.last?.verified]).toEqual([["create demo-20261123t120000z"], true]);
   });
 
   test("tries again after ten minutes if that one is given up", () => {
     const failures = Array.from({ length: 5 }, () => ({ failure: { reason: "NoSource", message: "none" } }));
     const { log, plan } = play(restored, [...failures, good], 80);
-    expect(created(log)).toEqual(["create demo-20261123t115900z", "create demo-20261123t121000z"]);
+    expect(created(log)).toEqual(["create demo-20261123t120000z", "create demo-20261123t121000z"]);
     expect(plan.last?.verified).toBe(true);
+  });
+});
+
+describe("when the destination changes", () => {
+  const yearly = { ...base, hadCheckpoint: true, height: 16, policy: { ...policy, schedule: "0 0 1 1 *" } };
+  const bucket = { s3: { bucket: "new", prefix: "", region: "here" } };
+  const moved = (snapshot: CheckpointSnapshot) => ({
+    ...snapshot,
+    checkpoints: snapshot.checkpoints.map((each) => ({ ...each, destination: bucket })),
+  });
+
+  test("a checkpoint is taken at once, and the swarm is not fresh without it", () => {
+    const { snapshot } = play(yearly, [good], 5);
+    expect(planCheckpoints(snapshot, noon + minute)).toMatchObject({ actions: [], fresh: { status: "True" } });
+    const { actions, fresh, statuses } = planCheckpoints(moved(snapshot), noon + minute);
+    expect(actions).toMatchObject([{ kind: "create", name: "demo-20261123t120100z" }]);
+    expect([fresh?.reason, statuses.size]).toEqual(["NoCheckpointYet", 0]);
+  });
+
+  test("a run that is under way keeps the one that it began with, and a further try gets the new one", () => {
+    const recorded = (result: RunResult) => {
+      const { snapshot } = play(requested, [result], 1);
+      return play(moved(snapshot), [good]).snapshot.checkpoints[0]?.status?.destination;
+    };
+    expect(recorded(good)).toEqual({ pvc: { size: "1Gi" } });
+    expect(recorded({ failure: { reason: "StoreUnavailable", message: "away" } })).toEqual(bucket);
+  });
+
+  test("those that fail their test are replaced ever more seldom", () => {
+    const forged = { written: written(16), failure: { reason: "RootMismatch", message: "another root" } };
+    const { log } = play(yearly, Array(10).fill(forged), 100);
+    const times = log.filter((each) => each.startsWith("create ")).map((each) => each.slice(-7, -3));
+    expect(times).toEqual(["1200", "1220", "1300"]);
   });
 });
 
@@ -288,6 +326,7 @@ describe("retention and freshness", () => {
         observedGeneration: 1,
         attempts: 1,
         chainId: base.chainId,
+        destination: { pvc: { size: "1Gi" } },
         height,
         completedAt: new Date(at).toISOString(),
         conditions: [condition("Complete", true), condition("Verified", verified)],

@@ -7,6 +7,7 @@ import type { SwarmCheckpointStatus } from "../../api/swarm-checkpoint.ts";
 import { parseCron } from "../disruption/maintenance-windows.ts";
 import type { CheckpointSummary, Condition } from "../observed-state-types.ts";
 import { formatTime } from "../time.ts";
+import { counts, isInPlace, locate } from "./destination.ts";
 import type { CheckpointPolicy, CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./input.ts";
 import { conditionOf, describeRun, maxAttempts, notPruned, statusAfter, withProgress } from "./status.ts";
 
@@ -46,8 +47,8 @@ const startTimeoutMs = 4_500_000;
 const timeoutMsOf = ({ started }: ObservedRun) => (started ? runTimeoutMs : startTimeoutMs);
 /** How often the chain's height is compared with `everyBlocks`, ms. */
 const heightPollMs = 5_000;
-/** Least time between two tries at a restored chain's first checkpoint, ms. */
-const firstAgainMs = 600_000;
+/** Least time between two tries at a checkpoint while none counts, ms. */
+const missingAgainMs = 600_000;
 /** Maximum requeue delay. */
 const maxRequeueMs = 3_600_000;
 
@@ -80,7 +81,7 @@ export function planCheckpoints(snapshot: CheckpointSnapshot, now: number): Chec
     actions,
     standing: after.filter(({ deleting }) => !deleting).map(summarizeCheckpoint),
     last: newest?.status && { name: newest.name, status: newest.status, verified: isTrue(newest.status, "Verified") },
-    fresh: freshnessCondition(snapshot, complete, storeFault(snapshot, after), now),
+    fresh: freshnessCondition(snapshot, complete.filter(isInPlace), storeFault(snapshot, after), now),
     requeueAfterMs: nextRequeueMs(snapshot, after, now),
   };
 }
@@ -121,8 +122,8 @@ const permanentFailures: ReadonlySet<string> = new Set([
 
 /** The command that a checkpoint needs next; undefined when it is finished or given up. */
 function commandFor(checkpoint: ObservedCheckpoint): "take" | "verify" | undefined {
-  const { deleting, hasDestination, forbidden, verify, status } = checkpoint;
-  if (deleting || !hasDestination || forbidden || (status?.attempts ?? 0) >= maxAttempts) return undefined;
+  const { deleting, forbidden, verify, status } = checkpoint;
+  if (deleting || !locate(checkpoint) || forbidden || (status?.attempts ?? 0) >= maxAttempts) return undefined;
   if (!isTrue(status, "Complete")) return "take";
   const verified = status?.conditions.find(({ type }) => type === "Verified");
   if (!verify || verified?.status === "True" || permanentFailures.has(verified?.reason ?? "")) return undefined;
@@ -178,8 +179,8 @@ function planNextRun(
 }
 
 /**
- * Creates the checkpoints that are due by schedule, by height and after a restore. Each name derives from the moment or
- * height, so that a repeated plan creates nothing twice.
+ * Creates the checkpoints that are due by schedule, by height and because none counts. Each name derives from the moment
+ * or height, so that a repeated plan creates nothing twice.
  */
 function planDueCheckpoints(
   snapshot: CheckpointSnapshot,
@@ -210,21 +211,30 @@ function planDueCheckpoints(
   const latest = since + (policy.everyBlocks ?? Number.POSITIVE_INFINITY) * 1_000;
   if (latest <= now && actions.length === 0)
     add(nameAt(latest), `No checkpoint was made for ${policy.everyBlocks} seconds.`);
-  const first = firstDueAt(snapshot, checkpoints);
-  if (first !== undefined && first <= now && actions.length === 0)
-    add(nameAt(first), "The restored chain has no checkpoint, and cannot be restored again without one.");
+  const missing = missingDueAt(snapshot, checkpoints);
+  if (missing !== undefined && missing <= now && actions.length === 0)
+    add(
+      nameAt(now - (now % 60_000)),
+      "The chain has no checkpoint at its destination that a restore could begin with.",
+    );
   return actions;
 }
 
-/** Returns when a running, restored chain is to get its first checkpoint, ms; undefined if it needs none. */
-function firstDueAt(
-  { policy, isRestored, chainId, height, createdAt }: CheckpointSnapshot,
+/**
+ * Returns when a swarm that is left without a checkpoint that counts is to get one, ms: after a restore, or when its
+ * destination has changed. Undefined if it needs none. A new swarm waits for its schedule.
+ */
+function missingDueAt(
+  { policy, hadCheckpoint, chainId, height, createdAt }: CheckpointSnapshot,
   checkpoints: readonly ObservedCheckpoint[],
 ): number | undefined {
-  if (!policy || !isRestored || chainId === "" || height === 0) return undefined;
-  if (checkpoints.some(({ deleting, status }) => !deleting && isTrue(status, "Complete"))) return undefined;
-  const tries = checkpoints.filter(({ scheduled, createdAt: at }) => scheduled && at >= createdAt);
-  return Math.max(createdAt, ...tries.map((each) => each.createdAt + firstAgainMs));
+  if (!policy || !hadCheckpoint || chainId === "" || height === 0) return undefined;
+  const here = checkpoints.filter((each) => !each.deleting && isInPlace(each));
+  if (here.some((each) => counts(each) || commandFor(each))) return undefined;
+  const tries = here.filter(({ scheduled, createdAt: at }) => scheduled && at >= createdAt);
+  // One that was written and failed its test takes space, perhaps under a lock, so each of those doubles the pause.
+  const pauseMs = missingAgainMs * 2 ** tries.filter(({ status }) => isTrue(status, "Complete")).length;
+  return Math.max(0, ...tries.map((each) => each.createdAt + pauseMs));
 }
 
 /** The newest moment of the schedule since the last scheduled checkpoint; earlier ones that were missed are skipped. */
@@ -341,8 +351,8 @@ function nextRequeueMs(
   if (policy?.everyBlocks !== undefined) waits.push(heightPollMs);
   const next = policy?.schedule === undefined ? undefined : parseCron(policy.schedule).nextRun(new Date(now));
   if (next) waits.push(next.getTime() - now);
-  const first = firstDueAt(snapshot, checkpoints);
-  if (first !== undefined && first > now) waits.push(first - now);
+  const missing = missingDueAt(snapshot, checkpoints);
+  if (missing !== undefined && missing > now) waits.push(missing - now);
   if (policy) waits.push(policy.maxAge);
   if (snapshot.held !== "" && checkpoints.some((each) => commandFor(each))) waits.push(heightPollMs);
   if (waits.length === 0) return undefined;

@@ -2,8 +2,8 @@
 
 import type { RunOutcome } from "../../../protocol/checkpoint/pod-termination-message.ts";
 import type { Progress } from "../../api/progress.ts";
-import type { SwarmCheckpointStatus } from "../../api/swarm-checkpoint.ts";
 import type { Condition } from "../observed-state-types.ts";
+import type { PlacedCheckpoint } from "./destination.ts";
 
 /** The spec's policy for checkpoints. Times in ms. */
 export interface CheckpointPolicy {
@@ -17,7 +17,7 @@ export interface CheckpointPolicy {
 }
 
 /** A SwarmCheckpoint as it stands in the API. */
-export interface ObservedCheckpoint {
+export interface ObservedCheckpoint extends PlacedCheckpoint {
   readonly name: string;
   readonly uid: string;
   readonly generation: number;
@@ -31,11 +31,8 @@ export interface ObservedCheckpoint {
   readonly verify: boolean;
   /** Height that it asks for; undefined for the newest. */
   readonly height?: number | undefined;
-  /** Whether a destination is known. */
-  readonly hasDestination: boolean;
-  /** Why no run may use that destination or its credentials. */
+  /** Why no run may use its destination or its credentials. */
   readonly forbidden?: string | undefined;
-  readonly status: SwarmCheckpointStatus | undefined;
 }
 
 /** The result that a run's pod reported at its end. The audit trails are stored after the verification. */
@@ -65,8 +62,8 @@ export interface CheckpointSnapshot {
   readonly generation: number;
   /** Hexadecimal; "" before genesis. */
   readonly chainId: string;
-  /** Whether the chain began with a restore. */
-  readonly isRestored?: boolean;
+  /** Whether the swarm has ever written a checkpoint, or began with one. */
+  readonly hadCheckpoint?: boolean;
   /** Newest proven height of the chain. */
   readonly height: number;
   /** Why no run may start now; "" when one may. */

@@ -3,6 +3,7 @@ import { type Progress, progressAsConditions, progressConditions } from "../../a
 import type { SwarmCheckpointStatus } from "../../api/swarm-checkpoint.ts";
 import type { Condition } from "../observed-state-types.ts";
 import { formatTime } from "../time.ts";
+import { locate } from "./destination.ts";
 import type { CheckpointSnapshot, ObservedCheckpoint, ObservedRun, RunResult } from "./input.ts";
 
 /** Runs for one checkpoint before it is given up. */
@@ -15,7 +16,7 @@ export function statusAfter(
   run: ObservedRun | undefined,
   now: number,
 ): SwarmCheckpointStatus {
-  const { generation, verify, hasDestination, forbidden } = checkpoint;
+  const { generation, verify, destination, forbidden } = checkpoint;
   const before: SwarmCheckpointStatus = checkpoint.status ?? {
     observedGeneration: 0,
     conditions: [],
@@ -45,7 +46,7 @@ export function statusAfter(
   const pending: Finding = { type: "Complete", status: "Unknown", reason: "Pending", message: "No run has begun." };
   const complete = known("Complete", pending);
   const verified = known("Verified", unverified);
-  if (!hasDestination)
+  if (!locate(checkpoint))
     return set(
       before,
       falseCondition("Complete", "NoDestination", "Set spec.destination, or checkpoints.destination of the swarm."),
@@ -56,7 +57,12 @@ export function statusAfter(
     return set(before, falseCondition("Complete", "ReferenceForbidden", forbidden), verified);
   if (forbidden && !run && verify && verified.status === "Unknown")
     return set(before, complete, falseCondition("Verified", "ReferenceForbidden", forbidden));
-  if (!run) return set(before, isLost(complete) ? lostRunCondition(before.attempts) : complete, verified);
+  if (!run) {
+    // The next run starts only once this status is stored, so the spec cannot move the destination under it.
+    const isToWrite = complete.status !== "True" && before.attempts < maxAttempts;
+    const outcome = isLost(complete) ? lostRunCondition(before.attempts) : complete;
+    return set(isToWrite ? { ...before, destination } : before, outcome, verified);
+  }
   // A run may already be over when it is first seen.
   const counted = isRunCounted(before, run)
     ? before
@@ -67,7 +73,8 @@ export function statusAfter(
     return set(counted, { type: "Complete", status: "Unknown", reason: "Running", message }, verified);
   }
   const { written, verification, failure } = run.end.result;
-  let status = counted;
+  // A damaged status has started over, and no longer says where the run has written.
+  let status: SwarmCheckpointStatus = { ...counted, destination: counted.destination ?? destination };
   let done: Finding = complete;
   if (written) {
     const { completedAt, blockTime, ...fields } = written;

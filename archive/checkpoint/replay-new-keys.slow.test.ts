@@ -35,7 +35,8 @@ async function storeCheckpoint({ swarm, services }: History, store: ObjectStore)
 /** Serves the whole chain as one range, with only its last certificate. Returns the URL. */
 async function serveWithLastCertificate({ swarm, services }: History): Promise<string> {
   const query = { first: 1, fromEpoch: 0, knownDirectory: new Uint8Array(0), withFinalBlocks: true };
-  const range = (await awaitResult(swarm, services().blockRange(query)))!;
+  const range = await awaitResult(swarm, services().blockRange(query));
+  assert(range && "finalBlocks" in range);
   const blocks = decodeFinalBlocks(range.finalBlocks!)!;
   const finalBlocks = encodeFinalBlocks([...blocks.slice(0, -1).map(({ block }) => ({ block })), blocks.at(-1)!]);
   const { url, rpc } = await startTestServer(

@@ -41,9 +41,8 @@ test("a bank's names that never resolve take one thread, however often they are 
 });
 
 test("a server cannot keep the gateway busy with a response in tiny pieces", async () => {
-  const server = await serveList((response) => {
-    for (let i = 0; i < 40_000; i++) response.write("A");
-    response.end();
-  });
+  // Node's own server would join what is written at once.
+  const pieces = `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${"1\r\nA\r\n".repeat(40_000)}0\r\n\r\n`;
+  const server = await serveList((response) => response.socket!.end(pieces));
   expect(await download(server.url, never)).toMatchObject({ reason: expect.stringContaining("pieces") });
 });

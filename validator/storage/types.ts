@@ -95,7 +95,7 @@ export interface BackfilledBlock {
 
 export interface Store {
   /** Absent if no trail is kept. Records become durable with the next `persist`. */
-  readonly trail: Pick<AuditTrail, "logRecord" | "publish" | "read" | "status" | "head"> | undefined;
+  readonly trail: Pick<AuditTrail, "logRecord" | "publish" | "read" | "readers" | "status" | "head"> | undefined;
   readonly recovered: Recovered;
   /** After opening: the ids as of `recovered.checkpoint`, or none. Blocks above it are still to be executed. */
   readonly ids: DurableRememberedIds;

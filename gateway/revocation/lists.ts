@@ -58,8 +58,8 @@ export class RevocationLists {
   #entries = new Map<string, Entry>();
   /** The lists that the chain named when this gateway started, and still names. Only these delay its readiness. */
   #first: readonly Entry[] | undefined;
-  /** Number of the served banks' authorities, with a list or without. */
-  #authorities = 0;
+  /** Number of the served banks' authorities, with a list or without, and of their self-signed principals. */
+  #waysIn = 0;
 
   constructor(options: Options) {
     this.#options = options;
@@ -111,7 +111,7 @@ export class RevocationLists {
   whyNotReady(): string | undefined {
     const missing = this.#neverFetched();
     if (missing.some(({ followed }) => followed.isUntried)) return "revocation lists are being fetched";
-    const admitsNobody = missing.length > 0 && missing.length === this.#authorities;
+    const admitsNobody = missing.length > 0 && missing.length === this.#waysIn;
     return admitsNobody ? "no revocation list could be fetched, so no bank could be admitted" : undefined;
   }
 
@@ -160,11 +160,12 @@ export class RevocationLists {
     const before = this.#entries;
     this.#directory = newest;
     this.#entries = new Map();
-    this.#authorities = 0;
+    this.#waysIn = 0;
     for (const { bic } of config.institutions) {
       const bank = newest.institutions.get(newest.institution(bic) ?? -1);
-      for (const authority of bank?.policy?.access.authorities ?? []) {
-        this.#authorities += 1;
+      const { authorities = [], principals = [] } = bank?.policy?.access ?? {};
+      this.#waysIn += authorities.length + principals.filter(({ keys }) => keys?.length).length;
+      for (const authority of authorities) {
         const { name, revocationLists = [] } = authority;
         const parsed = revocationLists.length > 0 && parseAuthority(authority);
         if (!parsed) continue;

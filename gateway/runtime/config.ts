@@ -164,7 +164,7 @@ const schema = z.strictObject({
         .datetime({ offset: true })
         .optional()
         .describe(
-          "The writer skips cycles up to this time that it cannot rebuild. A bank that paid in such a cycle gets 410 for every new pacs.008 until the duplicate window after that cycle has passed.",
+          "The writer skips cycles up to this time that it cannot rebuild. A bank that may have paid in such a cycle gets 410 for every new pacs.008 until the duplicate window after that cycle has passed.",
         ),
     })
     .refine((all) => (all.writerUrl === undefined) !== (all.port === undefined), "needs either `writerUrl` or `port`")

@@ -140,7 +140,7 @@ const nettingWriter = z
       .optional()
       .meta({
         description:
-          "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild. A bank that paid in such a cycle gets 410 for every new pacs.008 until the duplicate window after that cycle has passed.",
+          "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild. A bank that may have paid in such a cycle gets 410 for every new pacs.008 until the duplicate window after that cycle has passed.",
       }),
     storage: z
       .strictObject({

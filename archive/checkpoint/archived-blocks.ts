@@ -24,6 +24,8 @@ export interface ArchiveView {
 const searchedHeads = 64;
 /** How many objects may be passed over that have a head's name, but are none. */
 const maxDamagedHeads = 4_096;
+/** Failed requests for heads after which a store is taken to be away. Each may have waited for a timeout. */
+const maxFailedReads = 8;
 
 /**
  * Returns the newest intact head of each signer in each store, those that reach furthest first, and a sentence for each
@@ -41,17 +43,19 @@ export async function findArchiveViews(stores: readonly ObjectStore[], chainId: 
   }
   async function search(store: ObjectStore): Promise<void> {
     const bySigner = new Map<string, ArchiveView>();
-    let [intact, damaged] = [0, 0];
-    const passOver = (error: unknown) =>
-      error instanceof ArchiveDamageError && ++damaged > 1 ? undefined : note(store, error);
+    let [intact, damaged, failed] = [0, 0, 0];
+    function passOver(error: unknown): undefined {
+      const count = error instanceof ArchiveDamageError ? ++damaged : ++failed;
+      if (count === 1 || !isStoreFault(error)) note(store, error);
+    }
     for await (const key of listHeadKeys(store, chainId)) {
       const head = await readHead(store, chainId, key).catch(passOver);
       if (head && Number.isSafeInteger(head.height)) bySigner.getOrInsert(head.signer, { store, head });
       if (head) intact += 1;
-      if (intact === searchedHeads || damaged === maxDamagedHeads || unavailable.has(store)) break;
+      if (intact === searchedHeads || damaged === maxDamagedHeads || failed === maxFailedReads) break;
     }
     if (damaged > 1) problems.push(`${damaged} heads in ${store.name} are damaged`);
-    if (intact + damaged === 0 && !unavailable.has(store)) problems.push(`${store.name} has no archive of this chain`);
+    if (intact + damaged + failed === 0) problems.push(`${store.name} has no archive of this chain`);
     if (bySigner.size > 1) problems.push(`the heads in ${store.name} are signed by ${bySigner.size} different keys`);
     views.push(...bySigner.values());
   }

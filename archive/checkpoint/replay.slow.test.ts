@@ -263,6 +263,15 @@ test("an archive that is missing or away gives no restore point, unless a height
   expect(await replay(0, [empty, store])).toMatchObject({ height: top });
 });
 
+test("a head that cannot be read hides no other", async () => {
+  const { replay, store, chainId, head, top } = await copyStores();
+  const planted = headKey(chainId, head.sequence + 1);
+  await store.put(planted, new Uint8Array(1));
+  const get: typeof store.get = (key, ...rest) =>
+    key === planted ? Promise.reject(new StoreError("access denied")) : store.get(key, ...rest);
+  expect(await replay(top, [{ ...store, get }])).toMatchObject({ height: top, problems: "access denied" });
+});
+
 test("damaged heads do not use up the search for the newest intact one", async () => {
   const { replay, store, chainId, head, top } = await copyStores();
   for (let i = 1; i <= 100; i++) await store.put(headKey(chainId, head.sequence + i), new Uint8Array(1));

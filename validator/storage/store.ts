@@ -325,8 +325,9 @@ function createStore(parts: Parts): Store {
     replayStarts: parts.replayStarts,
     archive: parts.archive,
     reportArchive(report) {
-      if (report.zone === "") trail?.readers.expectSecond(report.isSecond === true || report.hasSecond === true);
-      return parts.archive.record(report).finally(() => pruneMutex(history.trim));
+      const recorded = parts.archive.record(report);
+      if (report.zone === "") trail?.readers.expectSecond(parts.archive.hasSecond);
+      return recorded.finally(() => pruneMutex(history.trim));
     },
     backfill: ({ block: past, finalization, outcome, batches, privates }) => {
       async function* parts() {

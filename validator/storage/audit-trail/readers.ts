@@ -8,7 +8,7 @@ export const absentArchiverMs = 86_400_000;
 export interface TrailReaders {
   /** Records a complete export that began at this time, ms since the Unix epoch. */
   record(archiver: Archiver, startedAt: number): void;
-  /** Takes a main archiver's word on whether there are two. Until one has spoken, there may be. */
+  /** Says whether there are two main archivers. Until one has reported, there may be. */
   expectSecond(isExpected: boolean): void;
   /** Returns whether the volume is still needed for the records before this time, ms since the Unix epoch. */
   isAwaited(time: number): boolean;

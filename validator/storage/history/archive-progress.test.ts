@@ -10,7 +10,8 @@ async function open() {
   const clock = { now: 0 };
   const disk = createSimDisk(createRandom(1));
   await disk.makeDirectory("/v");
-  return { clock, progress: await openArchiveProgress(disk, "/v/archive.json", true, () => clock.now) };
+  const reopen = () => openArchiveProgress(disk, "/v/archive.json", true, () => clock.now);
+  return { clock, reopen, progress: await reopen() };
 }
 
 test("each zone counts with its faster archiver, and neither main archiver can leave a zone out", async () => {
@@ -26,7 +27,7 @@ test("each zone counts with its faster archiver, and neither main archiver can l
 });
 
 test("a zone that only a dead main archiver lists is no longer waited for after an hour", async () => {
-  const { progress, clock } = await open();
+  const { progress, clock, reopen } = await open();
   await progress.record({ ...report, hasSecond: true, zones: ["EU"], height: 100 });
   await progress.record({ ...report, zone: "EU", height: 100 });
   clock.now = hourMs - 1;
@@ -34,7 +35,16 @@ test("a zone that only a dead main archiver lists is no longer waited for after 
   expect(progress.height).toBe(100);
   clock.now = hourMs;
   await progress.record({ ...report, isSecond: true, height: 901 });
-  expect(progress.height).toBe(901);
+  expect([progress.height, (await reopen()).height]).toEqual([901, 901]);
+});
+
+test("the first archiver cannot deny a second one that reports", async () => {
+  const { progress } = await open();
+  await progress.record({ ...report, height: 1 });
+  expect(progress.hasSecond).toBe(false);
+  await progress.record({ ...report, isSecond: true, height: 1 });
+  await progress.record({ ...report, hasSecond: false, height: 2 });
+  expect(progress.hasSecond).toBe(true);
 });
 
 test("a second archiver is forgotten only once the first has denied it for an hour in which it was silent", async () => {

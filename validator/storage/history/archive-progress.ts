@@ -52,6 +52,8 @@ export interface ArchiveProgress {
   readonly highest: number;
   /** Block time that goes with `height`, ms; 0 if no archiver of a zone has reported. */
   readonly time: number;
+  /** Whether a second main archiver exists. The first alone can deny that only after the second has long been silent. */
+  readonly hasSecond: boolean;
   readonly dropUpTo: number;
   readonly problem: string;
   readonly signers: readonly string[];
@@ -86,10 +88,8 @@ export async function openArchiveProgress(
   /** When the first and the second main archiver last reported. Time in which this process did not run is no silence. */
   const heardAt = { first: now(), second: now() };
   const placeOf = ({ isSecond }: ArchiveReport) => (isSecond ? "second" : "first");
-  /** A dead archiver's list would have validators wait for a retired zone for ever, and then refuse payments. */
-  const listsZones = (report: ArchiveReport) =>
-    report.zone === "" && Math.max(heardAt.first, heardAt.second) - heardAt[placeOf(report)] < silentMs;
-  const zones = () => [...new Set(["", ...reports.filter(listsZones).flatMap((each) => each.zones)])];
+  const isSilentMain = (report: ArchiveReport) => report.zone === "" && now() - heardAt[placeOf(report)] >= silentMs;
+  const zones = () => [...new Set(["", ...reports.flatMap((each) => (each.zone === "" ? each.zones : []))])];
   const leading = (field: "height" | "time" | "firstHeight") => zones().map((zone) => reportsOf(zone)[0]?.[field] ?? 0);
   /** By zone: since when its first archiver has denied a second that has not reported since. */
   const deniedSince = new Map<string, number>();
@@ -119,6 +119,9 @@ export async function openArchiveProgress(
     },
     get time() {
       return Math.min(...leading("time"));
+    },
+    get hasSecond() {
+      return reportsOf("").some(({ isSecond, hasSecond }) => isSecond || hasSecond);
     },
     get dropUpTo() {
       return Math.max(0, ...reports.map(({ dropUpTo }) => dropUpTo));
@@ -156,6 +159,9 @@ export async function openArchiveProgress(
         ...reports.filter((each) => (isAlone ? each.zone !== report.zone : each !== before)),
         { ...(known ?? report), highest, problem, wrappingKeyId, hasSecond },
       ];
+      // A dead archiver's list would have validators wait for a retired zone for ever, and then refuse payments.
+      if (report.zone === "" && report.height > 0)
+        reports = reports.map((each) => (isSilentMain(each) ? { ...each, zones: [] } : each));
       // A stable order, or two archivers that report in turn would each cause a write.
       reports = zones().flatMap((zone) =>
         reports.filter((each) => each.zone === zone).sort((a, b) => Number(!b.isSecond) - Number(!a.isSecond)),

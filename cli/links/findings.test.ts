@@ -38,7 +38,7 @@ function start() {
       swarm: name,
       chainId: state.chainId,
       links: state.links,
-      banks: state.institutions.map(({ bic, home, moves = 0, formerHomes }) => ({ bic, home, moves, formerHomes })),
+      banks: state.institutions.map(({ moves = 0, ...bank }) => ({ ...bank, moves })),
       accounts: rows.map(({ institution, currency, name }) => ({ bic: institution, currency, name })),
       restores: restores.get(name) ?? [],
     };

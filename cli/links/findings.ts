@@ -6,7 +6,7 @@ import { listLostMoves } from "../../protocol/ledger/links/recovery.ts";
 import { isUnused } from "../../protocol/ledger/links/retirement.ts";
 import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
-import { type Home, homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
+import { firstHomeOf, type Home, homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { findLink, type Link, type Links, unknownChainOf } from "../../protocol/ledger/state/links/state.ts";
 import { decodeTotals, unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
@@ -200,7 +200,7 @@ export const findLostBanks = ({ hub, shards }: Family) =>
     banks.flatMap((bank, index) =>
       hub.banks[index]?.bic === bank.bic
         ? []
-        : { shard, index, bic: bank.bic, home: bank.formerHomes?.[0]?.name ?? homeOf(bank) },
+        : { shard, index, bic: bank.bic, home: firstHomeOf(bank) },
     ),
   );
 

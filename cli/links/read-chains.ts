@@ -151,9 +151,10 @@ function onlyChain([read, other]: readonly (ChainView | Failed)[], what: string)
 async function readDirectory(settlement: SettlementClient) {
   const { institutions, accounts, restored } = await settlement.getDirectory({}, callOptions);
   return {
-    banks: institutions.map(({ bic, home, moves, formerHomes }) => ({
+    banks: institutions.map(({ bic, home, firstHome, moves, formerHomes }) => ({
       bic,
       home,
+      firstHome,
       moves,
       formerHomes: formerHomes.map(({ name, leftAt, height }) => ({
         name,

@@ -79,6 +79,7 @@ export function createChainView(
         ...(institution.formerReferences && { formerReferences: institution.formerReferences }),
         ...(institution.hasNetted && { hasNetted: true }),
         ...(institution.home && { home: institution.home }),
+        ...(institution.firstHome && { firstHome: institution.firstHome }),
         ...(institution.moves && { moves: institution.moves, formerHomes: institution.formerHomes }),
         suspended,
         reachableParties,

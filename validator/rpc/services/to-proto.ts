@@ -139,12 +139,13 @@ export function directoryMessage(
     chainId: bytesOf(directory.chainId),
     policiesDigest: policiesDigestOf(directory),
     institutions: directory.institutions.map(
-      ({ access: _, delegate, home, moves = 0, formerHomes = [], formerReferences = [], ...institution }) => ({
+      ({ access: _, delegate, home, firstHome, moves = 0, formerHomes = [], formerReferences = [], ...institution }) => ({
         ...institution,
         ...(!showsPolicy(institution.index) && { policy: "" }),
         policyRevision: BigInt(institution.policyRevision ?? 0),
         formerReferences: formerReferences.map(({ name, until }) => ({ name, until: BigInt(until) })),
         ...(home && { home }),
+        ...(firstHome && { firstHome }),
         moves,
         formerHomes: formerHomes.map(({ name, leftAt, height }) => ({
           name,

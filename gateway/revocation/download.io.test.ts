@@ -42,7 +42,7 @@ test("a bank's names that never resolve take one thread, however often they are 
 
 test("a server cannot keep the gateway busy with a response in tiny pieces", async () => {
   // Node's own server would join what is written at once.
-  const pieces = `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${"1\r\nA\r\n".repeat(40_000)}0\r\n\r\n`;
+  const pieces = `HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n${"1\r\nA\r\n".repeat(400_000)}0\r\n\r\n`;
   const server = await serveList((response) => response.socket!.end(pieces));
-  expect(await download(server.url, never)).toMatchObject({ reason: expect.stringContaining("pieces") });
+  expect(Object(await download(server.url, never)).reason).toContain("pieces");
 });

@@ -1,5 +1,5 @@
 /** Fetches a revocation list from an address that the installation allows, within bounds of size and time. */
-import { on, once } from "node:events";
+import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { memoize } from "../../lib/memoize.ts";
 import { lookup } from "../../lib/net/dns-lookup.ts";
@@ -8,8 +8,8 @@ import { type Unusable, unusable } from "./verify.ts";
 
 /** Room for about 40,000 entries in DER. */
 export const MAX_LIST_BYTES = 2 * 1024 * 1024;
-/** Each piece of a response costs CPU that other banks wait for. This allows the largest list in lines of PEM. */
-const MAX_PIECES = MAX_LIST_BYTES / 64;
+/** Room for the headers, and for bytes that have arrived but are not read yet. */
+const SLACK_BYTES = 256 * 1024;
 
 /** `endpoints`: the entries of `editorPolicy.bankEndpoints`, which mean here what they mean to the admission policy. */
 export function isAllowed(endpoints: readonly string[], bic: string, url: string): boolean {
@@ -43,13 +43,15 @@ export async function download(url: string, stop: AbortSignal, timeoutMs = 10_00
 
 async function readBody(response: IncomingMessage): Promise<Buffer | Unusable> {
   if (response.statusCode !== 200) return unusable(`HTTP ${response.statusCode}`);
+  const { socket } = response;
   const chunks: Buffer[] = [];
   let size = 0;
-  // Iterating over the stream itself would join the pieces before they are counted.
-  for await (const [chunk] of on(response, "data", { close: ["end"] })) {
+  for await (const chunk of response as AsyncIterable<Buffer>) {
     size += chunk.length;
     if (size > MAX_LIST_BYTES) return unusable(`the response has more than ${MAX_LIST_BYTES} bytes`);
-    if (chunks.push(chunk) > MAX_PIECES) return unusable(`the response comes in more than ${MAX_PIECES} pieces`);
+    // Parsing tiny chunks costs CPU that other banks wait for. Node joins them, so only their framing shows them.
+    if (socket.bytesRead > 1.25 * size + SLACK_BYTES) return unusable("the response comes in too many pieces");
+    chunks.push(chunk);
   }
   return Buffer.concat(chunks);
 }

@@ -12,7 +12,7 @@ import { governorsDigest } from "../state/governance/state.ts";
 import { controlsOf, controlsOfRecords, weakens } from "../state/institutions/controls.ts";
 import { encodePolicy } from "../state/institutions/policy.ts";
 import { formerReferencesAfter } from "../state/institutions/second-reference.ts";
-import { type Links, maxLinkedAccounts, maxLinkedInstitutions, type Outbox, withLink } from "../state/links/state.ts";
+import { type Links, maxLinkedAccounts, maxLinkedInstitutions, withLink } from "../state/links/state.ts";
 import { findInstitution } from "../state/lookup.ts";
 import { accountRowOf, ownerOf, type Page } from "./directory.ts";
 import { takeMovedShares } from "./moved-shares.ts";
@@ -23,10 +23,10 @@ export type LinkedState = ChainState & { readonly links: Links };
 type PageOf<Kind> = Extract<Page, { kind: Kind }>;
 
 /**
- * Returns why the pages that come with this outbox cannot follow the state; "" if they can. Only a restored hub gives an
- * index, or the number of a move, another meaning.
+ * Returns why these pages cannot follow the state; "" if they can. Only a restored hub gives an index, or the number of a
+ * move, another meaning.
  */
-export function checkPages(state: ChainState, accounts: Accounts, pages: readonly Page[], outbox: Outbox): string {
+export function checkPages(state: ChainState, accounts: Accounts, pages: readonly Page[]): string {
   const bics = state.institutions.map(({ bic }) => bic);
   let { count } = accounts;
   for (const page of pages) {
@@ -36,7 +36,7 @@ export function checkPages(state: ChainState, accounts: Accounts, pages: readonl
         const { bic } = row;
         bics[page.first + i] ??= bic;
         if (bics[page.first + i] !== bic) return `the hub has ${bic} where this shard has ${bics[page.first + i]}`;
-        const conflict = checkMoves(state, page.first + i, row, outbox);
+        const conflict = checkMoves(state, page.first + i, row, page.awaited);
         if (conflict) return conflict;
       }
     }

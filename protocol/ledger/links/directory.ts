@@ -12,15 +12,22 @@ import { mapAmounts, mapFlags, mapLimits } from "../state/accounts/settings.ts";
 import { calendarPlanSchema } from "../state/business-days.ts";
 import type { ChainState } from "../state/chain-state.ts";
 import { accountSchema, genesisSchema } from "../state/genesis.ts";
-import { type DirectoryCopy, encodeJson, governorsSchema, hashSchema } from "../state/links/state.ts";
+import { type DirectoryCopy, encodeJson, formerHubsSchema, governorsSchema, hashSchema } from "../state/links/state.ts";
 import { institutionStateSchema } from "../state/state-schema.ts";
+import { awaitedHubs } from "./recovery.ts";
 
 const first = z.int().nonnegative();
 const { expiryWindow, duplicateWindow } = genesisSchema.shape;
 
 const pageSchema = z.discriminatedUnion("kind", [
   z.strictObject({ kind: z.literal("terms"), expiryWindow, duplicateWindow, governors: governorsSchema }),
-  z.strictObject({ kind: z.literal("institutions"), first, rows: z.array(institutionStateSchema) }),
+  z.strictObject({
+    kind: z.literal("institutions"),
+    first,
+    rows: z.array(institutionStateSchema),
+    /** The rows may lack these hubs' moves. A shard checks a page only once, so the page has to change when that ends. */
+    awaited: formerHubsSchema.optional(),
+  }),
   z.strictObject({ kind: z.literal("accounts"), first, rows: z.array(accountSchema) }),
   z.strictObject({ kind: z.literal("calendar"), currency: accountSchema.shape.currency, plan: calendarPlanSchema }),
 ]);
@@ -30,7 +37,7 @@ export type AccountRow = z.output<typeof accountSchema>;
 export const decodePage = (bytes: Uint8Array): Page | undefined => pageSchema.safeParse(parseCanonicalJson(bytes)).data;
 
 const indexSchema = z.strictObject({
-  /** Grows with each new bank, new account and step of a move. Only governors can bring those about. */
+  /** Grows with each new bank, new account and step of a move, which only governors bring about, and when a wait ends. */
   revision: first,
   /** In the order of adoption: each page's hash, its size in bytes, and the number of rows up to its end. */
   pages: z.array(z.tuple([hashSchema, first, first])),
@@ -112,13 +119,15 @@ export function checkDirectory(before: ChainState, state: ChainState, opened: re
 
 export function buildDirectory(state: ChainState, accounts: Accounts): Directory {
   const rows = Array.from({ length: accounts.count }, (_, index) => accountRowOf(state, accounts, index));
+  const awaited = awaitedHubs(state);
   const all: { readonly kind: string; readonly rows?: readonly object[] }[] = [
     termsPage(state),
-    ...paginate("institutions", state.institutions),
+    ...paginate("institutions", state.institutions).map((page) => ({ ...page, awaited })),
     ...paginate("accounts", rows),
     ...calendarPages(state.calendars),
   ];
-  const revision = state.institutions.reduce((sum, { moves = 0 }) => sum + 1 + moves, accounts.count);
+  const changes = state.institutions.reduce((sum, { moves = 0 }) => sum + 1 + moves, accounts.count);
+  const revision = changes + (awaited ? 0 : 1);
   const index: PageIndex = { revision, pages: [] };
   const pages = new Map<string, Uint8Array>();
   let end = 0;

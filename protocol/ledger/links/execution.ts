@@ -110,13 +110,14 @@ export class LinkExecution {
     let state = packets.reduce((next, packet) => this.adopt(next, packet, header.time), first);
     const book = new SweepBook(state, this.accounts);
     for (const packet of packets) state = this.credit(first, state, packet, book);
-    if (!state.links.shard) state = this.publishDirectory(state, isGoverned);
     // A change of homes leaves together with the money that it sends after a bank.
     const isUrgent = isGoverned || state.institutions !== first.institutions;
     const isUnswept = isBusy || isUrgent || state.links.unswept;
     if (isUnswept && (isUrgent || header.time >= state.links.sweptAt + sweepIntervalMs(state.links)))
       state = this.sweep(state, header, book);
     else if (isUnswept && !state.links.unswept) state = { ...state, links: { ...state.links, unswept: true } };
+    // The sweep may have ended the hub's wait, and the same outbox must have the directory that says so.
+    if (!state.links.shard) state = this.publishDirectory(state, isGoverned);
     const { sweeps } = book;
     return { state: sweeps.length > 0 ? withSweeps(state, book.issued, sweeps, this.accounts.count) : state, sweeps };
   }
@@ -151,7 +152,8 @@ export class LinkExecution {
 
   private publishDirectory(state: LinkedState, isGoverned: boolean): LinkedState {
     // Only governance changes an account's settings, which the state does not have.
-    const basis = [state.institutions, state.calendars, state.governance.keys, state.governance.threshold];
+    const { institutions, calendars, governance, links } = state;
+    const basis = [institutions, calendars, governance.keys, governance.threshold, links.awaitsShards];
     if (!isGoverned && this.published?.every((part, i) => part === basis[i])) return state;
     const directory = buildDirectory(state, this.accounts);
     this.published = basis;

@@ -1,10 +1,12 @@
 /** A payment in a home that a restored hub has gone on without is undone, and never stands beside its resend. */
 import { describe, expect, test } from "vitest";
 import { maxOrderingHubs } from "../state/links/homes.ts";
+import { maxDirectoryAgeMs, sweepIntervalMs } from "../state/links/timing.ts";
 import { dayMs } from "../state/remembered-ids/duplicate-window.ts";
 import { keyOf } from "../testing/consortium.ts";
 import { banksAt, bicOf, LinkedChains } from "../testing/linked-chains.ts";
 import { payOn, stepMove } from "../testing/linked-payments.ts";
+import type { SignedChain } from "../testing/signed-chain.ts";
 
 const conflict = /^p and the hub disagree on the homes of QAAADEFFXXX: restore p from before/;
 
@@ -59,7 +61,18 @@ function loseMove(first: string, knowsShard: boolean) {
     linked.chains.set("p", silent);
     renew(linked);
   }
-  return { linked, peer, bringBack, restoreShard };
+  return { linked, peer, silent, bringBack, restoreShard };
+}
+
+/** Lets p read the restored hub's directory and write its report, and then fall silent before the hub has that. */
+function readDirectory(linked: LinkedChains, silent: SignedChain): void {
+  linked.chains.set("p", silent);
+  linked.relink("p");
+  expect(linked.relay("hub", "p")).toBe("packet-taken");
+  linked.now += sweepIntervalMs({ shard: "p" });
+  linked.execute("p");
+  expect(linked.ledger("p").state.links!.all[0]!.outbox.ahead).toBeDefined();
+  linked.chains.delete("p");
 }
 
 describe.each([
@@ -106,27 +119,54 @@ describe("a shard that was given up", () => {
     expect([received(linked), refusalOf(linked, "hub", "p")]).toEqual([130, expect.stringMatching(conflict)]);
   });
 
-  test("is credited nothing if a bank that began there has been added again in another home", () => {
-    const linked = new LinkedChains(["p", "q"], banksAt(["p", "hub"], 100));
-    const admit = (home: string) => {
-      const account = { institution: bicOf(2), currency: "EUR", debitCap: 50 };
-      const institution = { bic: bicOf(2), key: keyOf("2"), home };
-      expect(linked.govern("hub", { kind: "add-institution", institution })).toBe("");
-      expect(linked.govern("hub", { kind: "open-account", account })).toBe("");
-      linked.relayAll();
-      expect(payOn(linked, home, 2, 1, { amount: 30 })).toBe("settled");
-    };
-    const restores = ["hub", "q"].map((name) => linked.checkpoint(name));
-    admit("p");
-    const [silent, peer] = [linked.chain("p"), linked.peer("p")];
-    linked.chains.delete("p");
-    for (const restore of restores) restore();
-    renew(linked);
+  test("takes no more packets and stops paying, although it has read the directory while the hub still waited", () => {
+    const { linked, peer, silent } = loseMove("hub", true);
+    readDirectory(linked, silent);
     giveUp(linked, peer);
-    admit("q");
+    expect(payOn(linked, "hub", 0, 1, { amount: 30 }), "the resend").toBe("settled");
     linked.chains.set("p", silent);
+    linked.now += maxDirectoryAgeMs;
+    linked.relayAll();
+    expect([received(linked), payOn(linked, "p", 0, 1)]).toEqual([130, "not-home"]);
+    expect(refusalOf(linked, "hub", "p")).toMatch(conflict);
+  });
+
+  test("is cut off too if the hub's wait ends with another shard's report", () => {
+    const linked = new LinkedChains(["p", "q"], banksAt(["hub", "hub"], 100));
+    const restore = linked.checkpoint("hub");
+    const late = linked.chain("q");
+    linked.chains.delete("q");
+    move(linked, "p");
+    restore();
     renew(linked);
-    expect([received(linked), refusalOf(linked, "hub", "p")]).toEqual([130, expect.stringMatching(/^p and the hub/)]);
+    giveUp(linked, linked.peer("p"));
+    const silent = linked.chain("p");
+    expect(linked.relay("hub", "p")).toBe("packet-taken");
+    linked.chains.delete("p");
+    linked.chains.set("q", late);
+    renew(linked);
+    linked.chains.set("p", silent);
+    expect(refusalOf(linked, "hub", "p")).toMatch(conflict);
+  });
+
+  test("gets no money with the packets that come before the page of its move", () => {
+    const [resident, mover] = [0, 8];
+    const linked = new LinkedChains(["p"], banksAt([...Array(mover).fill("p"), "hub"], 100));
+    // A packet has room for six of these rows.
+    for (let bank = 0; bank < mover; bank++) {
+      const prefix = bicOf(100 + bank).slice(0, 8);
+      const parties = Array.from({ length: 3_000 }, (_, i) => prefix + i.toString(36).toUpperCase().padStart(3, "0"));
+      expect(linked.govern("hub", { kind: "route-parties", parties, through: bicOf(bank) })).toBe("");
+    }
+    linked.relayAll();
+    const restore = linked.checkpoint("hub");
+    expect(stepMove(linked, "begin", [mover], "p")).toBe("");
+    restore();
+    renew(linked);
+    giveUp(linked, linked.peer("p"));
+    expect(payOn(linked, "hub", mover, resident, { amount: 30 })).toBe("settled");
+    expect([linked.relay("hub", "p"), linked.relay("hub", "p")]).toEqual(["packet-taken", "packet-refused"]);
+    expect(linked.balance("p", resident)).toBe(100);
   });
 
   test("is refused with the report that it wrote while the hub still waited", () => {
@@ -156,6 +196,60 @@ describe("a shard that was given up", () => {
     renew(linked);
     linked.relayAll();
     expect([linked.balance("p", 0), received(linked)]).toEqual([70, 130]);
+  });
+});
+
+describe("a shard that was given up, and in which a bank began that the hub has lost,", () => {
+  /** Adds bank 2 with an account. */
+  function admit(linked: LinkedChains, home: string): void {
+    const account = { institution: bicOf(2), currency: "EUR", debitCap: 50 };
+    const institution = { bic: bicOf(2), key: keyOf("2"), home };
+    expect(linked.govern("hub", { kind: "add-institution", institution })).toBe("");
+    expect(linked.govern("hub", { kind: "open-account", account })).toBe("");
+    linked.relayAll();
+  }
+
+  function admitAndPay(linked: LinkedChains, home: string): void {
+    admit(linked, home);
+    expect(payOn(linked, home, 2, 1, { amount: 30 })).toBe("settled");
+  }
+
+  /** Bank 2 is added in p, and pays bank 1 30. Then p falls silent, and the other chains are restored to before that. */
+  function loseBank(hasReadDirectory: boolean) {
+    const linked = new LinkedChains(["p", "q"], banksAt(["p", "hub"], 100));
+    const restores = ["hub", "q"].map((name) => linked.checkpoint(name));
+    admitAndPay(linked, "p");
+    const [silent, peer] = [linked.chain("p"), linked.peer("p")];
+    linked.chains.delete("p");
+    for (const restore of restores) restore();
+    renew(linked);
+    if (hasReadDirectory) readDirectory(linked, silent);
+    giveUp(linked, peer);
+    function bringBack(): void {
+      linked.chains.set("p", silent);
+      renew(linked);
+    }
+    return { linked, bringBack };
+  }
+
+  test.each([
+    ["has yet to read the directory", false],
+    ["has read the directory before that", true],
+  ])("is credited nothing if the bank is added in another home, and the shard %s", (_, hasRead) => {
+    const { linked, bringBack } = loseBank(hasRead);
+    admitAndPay(linked, "q");
+    bringBack();
+    expect([received(linked), refusalOf(linked, "hub", "p")]).toEqual([130, expect.stringMatching(/^p and the hub/)]);
+    expect(linked.relay("p", "hub")).not.toBe("packet-taken");
+  });
+
+  test("is credited nothing while the bank could get another home, and comes back once it is added there", () => {
+    const { linked, bringBack } = loseBank(true);
+    bringBack();
+    const refusal = `p has a bank that the hub has lost: add ${bicOf(2)} in p first`;
+    expect([received(linked), refusalOf(linked, "p", "hub")]).toEqual([100, refusal]);
+    admit(linked, "p");
+    expect([received(linked), refusalOf(linked, "p", "hub"), refusalOf(linked, "hub", "p")]).toEqual([130, "", ""]);
   });
 });
 

@@ -69,7 +69,7 @@ export function judgePacket(receiver: Receiver, message: PaymentMessage): Packet
 /** Totals name accounts by index, which a restored hub may have lost or given to another bank. */
 function judgeAccounts({ state, roster }: Receiver, { outbox, pages }: Packet, taken: TakenPacket): PacketVerdict {
   if (pages.length > 0 || outbox.directory) return refuse("it is from a hub, and so is this chain");
-  const conflict = roster.check(state, outbox) || checkReport(state, taken.link, outbox);
+  const conflict = roster.check(state, taken.link, outbox) || checkReport(state, taken.link, outbox);
   if (conflict) return refuse(conflict);
   // Until it has compared the directory with its own, the shard's totals may have undone payments, and lack debts.
   return outbox.ahead ? taken : stale("the shard has to read this hub's directory first");
@@ -89,7 +89,7 @@ function judgeDirectory({ state, accounts }: Receiver, packet: Packet, taken: Ta
     return stale("it has other pages of the directory than those that are due");
   const pages = due.map((hash) => decodePage(given.get(hash)!));
   if (!pages.every((page) => page !== undefined)) return refuse("a page of the directory is malformed");
-  const conflict = checkPages(state, accounts, pages, packet.outbox);
+  const conflict = checkPages(state, accounts, pages);
   if (conflict) return refuse(conflict);
   const { revision } = index;
   const { time, recovering } = taken.link;

@@ -83,12 +83,15 @@ const isKept = (atShard: MovedBy | undefined, atHub: MovedBy | undefined, awaite
   movesAfter(atShard, atHub) !== undefined ||
   (movesAfter(atHub, atShard)?.every(([hub]) => awaited.includes(hub)) ?? false);
 
+/** At the hub: returns the former hubs whose lost moves it may still repeat; undefined once it waits no more. */
+export const awaitedHubs = ({ links }: Pick<ChainState, "links">) => links?.awaitsShards && links.formerHubs;
+
 const disagreement = (shard: string, bic = "a bank") =>
   `${shard} and the hub disagree on the homes of ${bic}: restore ${shard} from before they differ`;
 
 /** At the hub: returns why it cannot take a shard's report; "" if it can. */
 export function checkReport({ links, institutions }: ChainState, link: Link, { ahead = {} }: Outbox): string {
-  const awaited = links?.awaitsShards && link.recovering ? links.formerHubs : undefined;
+  const awaited = link.recovering && awaitedHubs({ links });
   const undone = Object.entries(ahead).find(
     ([index, { movedBy }]) => !isKept(movedBy, institutions[+index]?.movedBy, awaited),
   );
@@ -97,16 +100,15 @@ export function checkReport({ links, institutions }: ChainState, link: Link, { a
 
 /**
  * At a shard: returns why it cannot take the hub's row of the bank with this index; "" if it can. Once it had taken that
- * row, it could report nothing.
+ * row, it could report nothing. `awaited`: as in the row's page.
  */
-export function checkMoves(state: ChainState, index: number, theirs: Home, { unsure, formerHubs }: Outbox): string {
+export function checkMoves(state: ChainState, index: number, theirs: Home, awaited?: readonly string[]): string {
   const own = state.institutions[index];
   if (!own) return "";
   // A second restore can make the hub forget that it had gone on without a move, and had let the bank pay here.
   const news = paysOn(state, own) ? movesAfter(own.movedBy, theirs.movedBy) : undefined;
   const isRevived = news?.some(([hub]) => state.links?.formerHubs?.includes(hub));
-  const agrees =
-    firstHomeOf(own) === firstHomeOf(theirs) && !isRevived && isKept(own.movedBy, theirs.movedBy, unsure && formerHubs);
+  const agrees = firstHomeOf(own) === firstHomeOf(theirs) && !isRevived && isKept(own.movedBy, theirs.movedBy, awaited);
   return agrees ? "" : disagreement(nameOf(state), own.bic);
 }
 

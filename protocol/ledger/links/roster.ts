@@ -4,7 +4,7 @@
  */
 import type { Accounts } from "../state/accounts/accounts.ts";
 import type { ChainState, InstitutionState } from "../state/chain-state.ts";
-import { firstHomeOf, homeOf } from "../state/links/homes.ts";
+import { firstHomeOf } from "../state/links/homes.ts";
 import {
   encodeJson,
   type Link,
@@ -18,6 +18,10 @@ import type { LinkedState } from "./adoption.ts";
 import { type AccountRow, accountRowOf, hashOf, ownerOf } from "./directory.ts";
 
 type Report = Required<Pick<Outbox, "accounts" | "banks" | "lost">>;
+
+const tables = ["banks", "accounts"] as const;
+
+const differing = (table: keyof RosterSize) => `the shard has other ${table} than the hub`;
 
 /** Hashes of the roster's beginnings. They are kept, because rows are only added and never change their meaning. */
 export class Roster {
@@ -49,12 +53,32 @@ export class Roster {
   }
 
   /** Returns why the hub cannot read the indexes in a shard's outbox; "" if it can. */
-  check(state: ChainState, outbox: Outbox): string {
-    for (const table of ["banks", "accounts"] as const) {
+  check(state: ChainState, link: Link, outbox: Outbox): string {
+    for (const table of tables) {
       const { count = 0, owners = this.hash(state, table, 0) } = outbox[table] ?? {};
       if (count > this.size(state)[table])
         return `the shard has ${table} that the hub has lost, and has to take a packet of the hub first`;
-      if (owners !== this.hash(state, table, count)) return `the shard has other ${table} than the hub`;
+      if (owners !== this.hash(state, table, count)) return differing(table);
+    }
+    return outbox.lost ? this.checkLost(state, link, outbox.lost) : "";
+  }
+
+  /**
+   * The hub must have each row that a shard reports as lost, or still wait for it. Otherwise a bank that has paid in that
+   * shard can have another home, and resend there.
+   */
+  private checkLost(state: ChainState, link: Link, lost: Lost): string {
+    for (const table of tables) {
+      const count = this.size(state)[table];
+      const end = awaitsRows(link) ? Math.min(count, lost.size[table]) : lost.size[table];
+      for (let index = lost.first[table]; index < end; index++) {
+        const hasRow = index < count;
+        const fault =
+          table === "banks"
+            ? checkBank(lost, index, state.institutions[index])
+            : checkAccount(lost, index, hasRow ? accountRowOf(state, this.accounts, index) : undefined);
+        if (fault) return hasRow && fault !== notListed ? differing(table) : `${link.name} ${fault}`;
+      }
     }
     return "";
   }
@@ -80,9 +104,12 @@ export class Roster {
 /** The hub has to add a bank in its first home, and repeat its moves. */
 const lostBank = (bank: InstitutionState): Lost["banks"][number] => ({ bic: bank.bic, home: firstHomeOf(bank) });
 
-/** Returns the hub's link after a packet. Only after a restore is a shard believed, or it could keep new banks out. */
+/** Only after a restore is a shard believed about lost rows, or it could keep new banks out. */
+const awaitsRows = ({ unheard, lost }: Link): boolean => Boolean(unheard || lost);
+
+/** Returns the hub's link after a packet. */
 export const hear = (link: Link, { lost }: Outbox): Link =>
-  link.unheard || link.lost ? { ...link, unheard: undefined, lost } : link;
+  awaitsRows(link) ? { ...link, unheard: undefined, lost } : link;
 
 /**
  * Returns why a hub may not add rows to its roster; "" if it may. `next`: its state with the new banks. `opened`: the
@@ -111,19 +138,19 @@ export function checkAdditions(
 
 const notListed = "has more that the hub has lost, and names it in its next packet";
 
-function checkBank({ size, first, banks }: Lost, index: number, bank: InstitutionState): string {
+function checkBank({ size, first, banks }: Lost, index: number, bank: InstitutionState | undefined): string {
   if (index >= size.banks) return "";
   const due = banks[index - first.banks];
   if (!due) return notListed;
   const { bic, home } = due;
-  return bic === bank.bic && home === homeOf(bank)
+  return bic === bank?.bic && home === firstHomeOf(bank)
     ? ""
     : `has a bank that the hub has lost: add ${bic} in ${home} first`;
 }
 
-function checkAccount({ size, first, accounts }: Lost, index: number, account: AccountRow): string {
+function checkAccount({ size, first, accounts }: Lost, index: number, account: AccountRow | undefined): string {
   if (index >= size.accounts) return "";
   const due = accounts[index - first.accounts];
   if (due === undefined) return notListed;
-  return due === ownerOf(account) ? "" : `has an account that the hub has lost: open ${due.trim()} first`;
+  return account && due === ownerOf(account) ? "" : `has an account that the hub has lost: open ${due.trim()} first`;
 }

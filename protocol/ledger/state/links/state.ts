@@ -49,7 +49,7 @@ export type LostMove = z.output<typeof lostMove>;
 const lostMoves = z.record(index, lostMove).refine((banks) => Object.keys(banks).length <= maxLinkedInstitutions);
 export type LostMoves = z.output<typeof lostMoves>;
 
-const formerHubs = z.array(hubIdSchema).max(maxOrderingHubs);
+export const formerHubsSchema = z.array(hubIdSchema).max(maxOrderingHubs);
 
 export const governorsSchema = z.strictObject({
   threshold: z.int().min(1),
@@ -95,7 +95,7 @@ export const outboxSchema = z.strictObject({
   /** From a restored hub that awaits its shards: its totals may lack money and debts that they will send again. */
   unsure: z.literal(true).optional(),
   /** From a restored hub. */
-  formerHubs: formerHubs.optional(),
+  formerHubs: formerHubsSchema.optional(),
 });
 export type Outbox = z.output<typeof outboxSchema>;
 
@@ -182,7 +182,7 @@ export const linksSchema = z.strictObject({
    * The hub that the restored one continues, and those before it for whose lost moves that one still waited. Their moves
    * can be repeated until the wait ends. A shard has those of the hub that last let it pay.
    */
-  formerHubs: formerHubs.optional(),
+  formerHubs: formerHubsSchema.optional(),
 });
 export type Links = z.output<typeof linksSchema>;
 

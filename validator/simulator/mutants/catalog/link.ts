@@ -56,6 +56,18 @@ export const linkMutants: readonly Mutant[] = [
     test: { file: givenUp, title: "is refused with the report" },
   },
   {
+    name: "links: a hub takes a shard with a bank that it has given another home",
+    breaks: "a bank pays nothing twice",
+    edits: [{ file: `${folder}/roster.ts`, search: "this.checkLost(state, link, outbox.lost)", replace: '""' }],
+    test: { file: givenUp, title: "has read the directory before that" },
+  },
+  {
+    name: "links: a shard does not check the homes again when the hub's wait ends",
+    breaks: "a bank pays only in its home",
+    edits: [{ file: `${folder}/execution.ts`, search: ", links.awaitsShards];", replace: "];" }],
+    test: { file: givenUp, title: "ends with another shard's report" },
+  },
+  {
     name: "links: moves are told apart by their numbers alone",
     breaks: "a bank pays nothing twice",
     edits: [

@@ -5,7 +5,7 @@ import { createMutex } from "../../lib/async/mutex.ts";
 import type { Vault } from "../../lib/keys/vault.ts";
 import { publicWrappingKeys, type WrappingKeys } from "../../lib/keys/wrapping.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
-import type { Block, Digest, Height } from "../../protocol/consensus/types.ts";
+import { type Block, type Digest, type Height, height as toHeight } from "../../protocol/consensus/types.ts";
 import { openTrail } from "./audit-trail/open.ts";
 import type { AuditTrail, TrailOptions } from "./audit-trail/store.ts";
 import { type CheckpointStore, openCheckpoints } from "./checkpoint-store.ts";
@@ -73,6 +73,8 @@ export interface StoreOptions extends Omit<RememberedIdsOptions, "random"> {
 }
 
 const defaultSegmentBytes = 64 << 20;
+/** Pruned blocks after which a segment is closed although it is not full. The index in memory has a row for each. */
+const maxPrunedBlocks = 2_048;
 
 export type StoreOpening =
   { readonly kind: "ok"; readonly store: Store } | { readonly kind: "fault"; readonly fault: StorageFault };
@@ -242,6 +244,9 @@ function createStore(parts: Parts): Store {
       if (corruptionOf(error)) return;
       throw error;
     }
+    // Small blocks take hours to fill a segment, and none of them is dropped until it is closed.
+    const oldest = toHeight(Math.max(0, below - maxPrunedBlocks));
+    if (contents.finalAt(oldest)?.location.segment === log.newest) log.endSegment();
     if (parts.archive.dropUpTo <= cleanUpTo) return;
     // A quiet chain may take days to fill the segment with erased payloads.
     log.endSegment();

@@ -63,6 +63,17 @@ test("blocks pruned from the log are still served, after restarts too", async ()
   expect(await store.batch(digestAt(1), height(2))).toBeUndefined();
 });
 
+test("empty blocks leave the log, and its index, long before they have filled a segment", async () => {
+  const options = { random: bytesFrom(createRandom(1)), minFreeBytes: 0 };
+  const store = unwrapStore(await openStore(createSimDisk(createRandom(1)), "/v", options));
+  for (let at = 1; at <= 2_400; at++) {
+    await finalize(store, at, []);
+    if (at % 300 === 0) await prune(store, at);
+  }
+  expect(store.lowestHeight).toBeGreaterThan(2_000);
+  expect(store.history.missingBelow(store.lowestHeight)).toBe(0);
+});
+
 test("a power cut within pruning loses no settled block", async () => {
   const before = createSimDisk(createRandom(2));
   const first = await openAt(before, 2);

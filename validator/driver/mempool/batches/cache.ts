@@ -29,10 +29,13 @@ export interface BatchCache {
   candidates(ids: PaymentIds): Iterable<readonly Digest[]>;
 }
 
+/** Memory that a parsed batch takes besides its bytes. That is several times the bytes of one with a single payment. */
+export const batchOverheadBytes = 2_048;
+
 export function createBatchCache(limits: Pick<Limits, "waitingBatchBytes" | "executedBatchBytes">): BatchCache {
   const sizeOf = ({ batch }: StoredBatch) => batch.bytes.length;
   const waiting = createCache<Digest, StoredBatch>(limits.waitingBatchBytes, sizeOf);
-  const executed = createCache<Digest, StoredBatch>(limits.executedBatchBytes, sizeOf);
+  const executed = createCache<Digest, StoredBatch>(limits.executedBatchBytes, (each) => sizeOf(each) + batchOverheadBytes);
   const filters = { waiting: createIdFilters(waiting), executed: createIdFilters(executed) };
   const get = (digest: Digest) => waiting.peek(digest) ?? executed.peek(digest);
   return {

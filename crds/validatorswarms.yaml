@@ -3021,7 +3021,7 @@ spec:
                       type: object
                       properties:
                         reconciledUntil:
-                          description: "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild. A bank that paid in such a cycle gets 410 for every new pacs.008 until the duplicate window after that cycle has passed."
+                          description: "For recovery: the writer skips cycles up to this UTC time that it cannot rebuild. A bank that may have paid in such a cycle gets 410 for every new pacs.008 until the duplicate window after that cycle has passed."
                           type: string
                           pattern: ^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$
                           maxLength: 20

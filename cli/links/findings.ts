@@ -198,9 +198,7 @@ export const findLostAccounts = ({ hub, shards }: Family) =>
 export const findLostBanks = ({ hub, shards }: Family) =>
   shards.flatMap(({ name: shard, banks }) =>
     banks.flatMap((bank, index) =>
-      hub.banks[index]?.bic === bank.bic
-        ? []
-        : { shard, index, bic: bank.bic, home: firstHomeOf(bank) },
+      hub.banks[index]?.bic === bank.bic ? [] : { shard, index, bic: bank.bic, home: firstHomeOf(bank) },
     ),
   );
 

@@ -139,7 +139,16 @@ export function directoryMessage(
     chainId: bytesOf(directory.chainId),
     policiesDigest: policiesDigestOf(directory),
     institutions: directory.institutions.map(
-      ({ access: _, delegate, home, firstHome, moves = 0, formerHomes = [], formerReferences = [], ...institution }) => ({
+      ({
+        access: _,
+        delegate,
+        home,
+        firstHome,
+        moves = 0,
+        formerHomes = [],
+        formerReferences = [],
+        ...institution
+      }) => ({
         ...institution,
         ...(!showsPolicy(institution.index) && { policy: "" }),
         policyRevision: BigInt(institution.policyRevision ?? 0),

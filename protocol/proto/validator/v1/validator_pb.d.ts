@@ -2542,6 +2542,13 @@ export declare type Institution = Message<"validator.v1.Institution"> & {
    * @generated from field: bool has_netted = 16;
    */
   hasNetted: boolean;
+
+  /**
+   * The chain on which it was added, once it has moved. A restored hub that has lost it must add it there again.
+   *
+   * @generated from field: optional string first_home = 17;
+   */
+  firstHome?: string | undefined;
 };
 
 /**

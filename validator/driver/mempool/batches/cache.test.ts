@@ -25,7 +25,11 @@ function cacheAfter(count: number, kept: number) {
     add(serial);
     cache.executed(digestOf(serial));
   }
-  return { add, has: (serial: number) => cache.get(digestOf(serial)) !== undefined, candidates: (ids: PaymentIds) => [...cache.candidates(ids)].flat() };
+  return {
+    add,
+    has: (serial: number) => cache.get(digestOf(serial)) !== undefined,
+    candidates: (ids: PaymentIds) => [...cache.candidates(ids)].flat(),
+  };
 }
 
 test("a search for an unknown id reads a small part of 20,000 batches, however many have passed", () => {

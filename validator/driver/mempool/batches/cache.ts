@@ -35,7 +35,10 @@ export const batchOverheadBytes = 2_048;
 export function createBatchCache(limits: Pick<Limits, "waitingBatchBytes" | "executedBatchBytes">): BatchCache {
   const sizeOf = ({ batch }: StoredBatch) => batch.bytes.length;
   const waiting = createCache<Digest, StoredBatch>(limits.waitingBatchBytes, sizeOf);
-  const executed = createCache<Digest, StoredBatch>(limits.executedBatchBytes, (each) => sizeOf(each) + batchOverheadBytes);
+  const executed = createCache<Digest, StoredBatch>(
+    limits.executedBatchBytes,
+    (each) => sizeOf(each) + batchOverheadBytes,
+  );
   const filters = { waiting: createIdFilters(waiting), executed: createIdFilters(executed) };
   const get = (digest: Digest) => waiting.peek(digest) ?? executed.peek(digest);
   return {

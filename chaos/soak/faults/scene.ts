@@ -51,7 +51,7 @@ export function podOfSeat({ target }: Scene, seat: string): StoredObject {
 export function inject(scene: Scene, pod: StoredObject, kind: Fault["kind"], spec: Fault["spec"]) {
   const { target, record, signal } = scene;
   // Some fault touches most validators every few minutes, so excusing all kinds would hide nearly every crash.
-  if (kind === "PodChaos" || kind === "IOChaos") scene.excuse(pod.metadata.name);
+  if (kind === "PodChaos" || spec["action"] === "mistake") scene.excuse(pod.metadata.name);
   const selector = { pods: { [target.namespace]: [pod.metadata.name] } };
   const name = `soak-${kind.toLowerCase()}-${record.now()}`;
   const ms = kind === "PodChaos" ? undefined : longestFaultMs;

@@ -20,7 +20,7 @@ import { baseHeight } from "../chain/open-ledger.ts";
 import type { DiskGuard } from "../disk-fault-guard.ts";
 import type { Limits } from "../limits.ts";
 import { decidedFraction } from "../mempool/batches/waste-accounting.ts";
-import { type PendingSubmission, type SubmissionQueue, submissionName } from "../mempool/submission/queue.ts";
+import type { PendingSubmission, SubmissionQueue } from "../mempool/submission/queue.ts";
 import type { DriverContext } from "../options.ts";
 import { BlockPrunedError, type SettledBlock, type ValidatorStatus } from "../service-interfaces.ts";
 
@@ -269,6 +269,15 @@ function archiveStatusOf({ store, ledger, chain }: SettlementOptions): Validator
   };
 }
 
+const keyScratch = Buffer.alloc(64);
+
+/** One flat string with a character for each byte. Hexadecimal digits joined to a number take three times the heap. */
+function keyOf(hash: Uint8Array, institution = 0): string {
+  const start = keyScratch.writeUInt32LE(institution);
+  keyScratch.set(hash, start);
+  return keyScratch.toString("latin1", 0, start + hash.length);
+}
+
 /** Remembers the blocks of the newest executed messages. */
 function createMessageHeights(limits: SettlementOptions["limits"]): Pick<
   Settlement,
@@ -282,18 +291,15 @@ function createMessageHeights(limits: SettlementOptions["limits"]): Pick<
   return {
     cacheHeight(height, message) {
       const { institution, messageIdHash, messageHash, entries } = message;
-      (entries && !message.codes.some(isUnpaid) ? bundles : byId).set(
-        submissionName(institution, messageIdHash),
-        height,
-      );
+      (entries && !message.codes.some(isUnpaid) ? bundles : byId).set(keyOf(messageIdHash, institution), height);
       // The hash locates a private payload, and that of a bundle is read only entry by entry.
-      if (!entries) byHash.set(toHex(messageHash), height);
+      if (!entries) byHash.set(keyOf(messageHash), height);
     },
     heightOfMessage(institution, messageIdHash) {
-      const name = submissionName(institution, messageIdHash);
+      const name = keyOf(messageIdHash, institution);
       return bundles.peek(name) ?? byId.peek(name);
     },
-    heightOfHash: (hash) => byHash.peek(toHex(hash)),
+    heightOfHash: (hash) => byHash.peek(keyOf(hash)),
   };
 }
 

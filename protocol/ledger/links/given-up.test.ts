@@ -274,11 +274,12 @@ describe("a hub that is restored to before it gave a shard up", () => {
     expect(stepMove(linked, "finish", [0], "p")).toMatch(/may still pay in q/);
   });
 
-  test("repeats only one of two moves that have the same number", () => {
+  test("repeats only one of two moves that have the same number, and goes on waiting for the other's shard", () => {
     const linked = forgetful((chains) => move(chains, "hub"));
     expect(linked.govern("hub", { kind: "set-home", bics: [bicOf(0)], home: "hub", moving: true })).toBe("");
     expect(refusalOf(linked, "hub", "p")).toMatch(conflict);
     expect(refusalOf(linked, "p", "hub")).toMatch(conflict);
+    expect(payOn(linked, "hub", 1, 0), "with money from both shards").toBe("not-home");
   });
 });
 

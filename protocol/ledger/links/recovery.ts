@@ -115,9 +115,10 @@ export function checkMoves(state: ChainState, index: number, theirs: Home, await
 /** At the hub: ends the recovery of each link whose shard is known not to be ahead, and its own with the last. */
 export function endRecoveries<State extends ChainState & { readonly links: Links }>(state: State): State {
   const { links, institutions } = state;
-  const all = links.all.map((link) =>
-    link.ahead && listLostMoves(link, institutions).length === 0 ? { ...link, ...recovered } : link,
-  );
+  // The hub may have repeated another move with the same number, which it has from another shard.
+  const hasAll = (moves: LostMoves) =>
+    Object.entries(moves).every(([index, { movedBy }]) => movesAfter(movedBy, institutions[+index]?.movedBy));
+  const all = links.all.map((link) => (link.ahead && hasAll(link.ahead) ? { ...link, ...recovered } : link));
   const awaitsShards = all.some(({ recovering }) => recovering) ? links.awaitsShards : undefined;
   return { ...state, links: { ...links, all, awaitsShards } };
 }

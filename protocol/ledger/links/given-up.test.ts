@@ -243,6 +243,18 @@ describe("a shard that was given up, and in which a bank began that the hub has 
     expect(linked.relay("p", "hub")).not.toBe("packet-taken");
   });
 
+  test("is not credited beside the bank's other home when a second restore loses that one too", () => {
+    const { linked, bringBack } = loseBank(false);
+    const restore = linked.checkpoint("hub");
+    admitAndPay(linked, "q");
+    restore();
+    bringBack();
+    const refusal = refusalOf(linked, "p", "hub");
+    giveUp(linked, linked.peer("p"));
+    admit(linked, "q");
+    expect([received(linked), refusal]).toEqual([130, expect.stringMatching(/^p and q disagree on the lost banks/)]);
+  });
+
   test("is credited nothing while the bank could get another home, and comes back once it is added there", () => {
     const { linked, bringBack } = loseBank(true);
     bringBack();

@@ -80,7 +80,8 @@ export class Roster {
         if (fault) return hasRow && fault !== notListed ? differing(table) : `${link.name} ${fault}`;
       }
     }
-    return "";
+    const rival = openLinks(state.links).find((other) => other.name !== link.name && contradicts(lost, other.lost));
+    return rival ? `${link.name} and ${rival.name} disagree on the lost banks: restore the one that was given up` : "";
   }
 
   /** Returns the part of a shard's roster that a hub of this size has too; undefined if that is all of it. */
@@ -103,6 +104,15 @@ export class Roster {
 
 /** The hub has to add a bank in its first home, and repeat its moves. */
 const lostBank = (bank: InstitutionState): Lost["banks"][number] => ({ bic: bank.bic, home: firstHomeOf(bank) });
+
+/** Two reports differ if a former hub has gone on without one shard, and has then added a bank in another home. */
+function contradicts({ first, banks }: Lost, other: Lost | undefined): boolean {
+  if (!other) return false;
+  return banks.some(({ bic, home }, i) => {
+    const theirs = other.banks[first.banks + i - other.first.banks];
+    return theirs !== undefined && (theirs.bic !== bic || theirs.home !== home);
+  });
+}
 
 /** Only after a restore is a shard believed about lost rows, or it could keep new banks out. */
 const awaitsRows = ({ unheard, lost }: Link): boolean => Boolean(unheard || lost);

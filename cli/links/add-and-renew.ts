@@ -19,9 +19,11 @@ import { applyManifests } from "../swarms/apply.ts";
 import { sendOrder, swarmReader } from "../swarms/lifecycle.ts";
 import { type ReadManifests, readManifests } from "../swarms/read-manifest-files.ts";
 import {
+  awaitedAgain,
   awaitsPackets,
   bothWays,
   type ChainView,
+  checkEarlierWait,
   checkLineage,
   describeRecovery,
   endAt,
@@ -126,10 +128,22 @@ async function ensureSwarm(steps: Steps, hub: string, name: string, file: string
     : failed(code, `The swarm of ${name} was not created. --file names its manifest.`);
 }
 
-/** Has each end trust the other's present chain, and waits for packets both ways. */
+/** Links those of the shards that may be linked now, and fails if that leaves any out. */
 async function openLinks(steps: Steps, hub: ChainView, shards: readonly ChainView[]): Promise<Outcome> {
   const refusals = shards.flatMap((shard) => checkLineage(hub, shard) || []);
   if (refusals.length > 0) return failed(exitCodes.refused, refusals.join("\n"));
+  if (awaitedAgain(hub).length === 0) return exchangeTrust(steps, hub, shards);
+  const family = await steps.reader.family(hub.swarm);
+  if (family.kind === "failed") return family;
+  const judged = shards.map((shard) => ({ shard, reason: checkEarlierWait(family, shard) }));
+  const ready = judged.filter(({ reason }) => reason === "").map(({ shard }) => shard);
+  const held = judged.flatMap(({ shard, reason }) => (reason ? `${shard.name} was not linked. ${reason}` : []));
+  const opened = await exchangeTrust(steps, hub, ready);
+  return opened.kind === "failed" || held.length === 0 ? opened : failed(exitCodes.refused, held.join("\n"));
+}
+
+/** Has each end trust the other's present chain, and waits for packets both ways. */
+async function exchangeTrust(steps: Steps, hub: ChainView, shards: readonly ChainView[]): Promise<Outcome> {
   // A restored hub waits only for the links that it has, so those that it has lost come first.
   for (const shard of shards.toSorted((a, b) => Number(!endAt(hub, b)) - Number(!endAt(hub, a)))) {
     for (const [receiver, sender] of bothWays(hub, shard)) {

@@ -1,16 +1,17 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { readStartFile } from "../../devnet/read-start-file.ts";
 import { readQuickstart } from "../../operator/api/testing/quickstart.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { accountRowOf } from "../../protocol/ledger/links/directory.ts";
 import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
 import { banksAt, bicOf, LinkedChains } from "../../protocol/ledger/testing/linked-chains.ts";
-import { payOn } from "../../protocol/ledger/testing/linked-payments.ts";
+import { payOn, stepMove } from "../../protocol/ledger/testing/linked-payments.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { shardSpec } from "./add-and-renew.ts";
 import {
   awaitsPackets,
   type ChainView,
+  checkEarlierWait,
   checkLineage,
   directionOf,
   type Family,
@@ -26,8 +27,8 @@ import type { Steps } from "./steps.ts";
 const bank = bicOf(0);
 
 /** Real ledgers, read as the commands read validators. */
-function start() {
-  const linked = new LinkedChains(["p", "q"], banksAt(["p", "q"], 100));
+function start(homes = ["p", "q"]) {
+  const linked = new LinkedChains(["p", "q"], banksAt(homes, 100));
   const restores = new Map<string, RestorePoint[]>();
   function view(name: string): ChainView {
     const { state, accounts } = linked.ledger(name);
@@ -183,6 +184,76 @@ test("a shard of which a restored hub knows only the name can be linked", () => 
   const hub = { ...view("hub"), restores: [{ chainId, height: 1, stateRoot: "", settledHeight: 1 }] };
   expect(renewalOf(hub, view("r"), linked.now)).toMatch(/trusts another chain/);
   expect(checkLineage(hub, view("r"))).toBe("");
+});
+
+describe("a hub that is restored to a height at which it waited for its shards", () => {
+  const toGiveUp = (name: string) => expect.stringContaining(`swarm link renew hub ${name} --assume-nothing-lost`);
+  const later = expect.stringContaining("no longer waits");
+
+  /**
+   * Bank 0 moves from q to p, and pays bank 1 30 there. The hub and q are restored to before the move, and p is silent
+   * until the hub's second restore. Bank 2 has always paid in p, so that the hub would believe the 30.
+   */
+  function restoreTwice(isResent: boolean) {
+    const { linked, view } = start(["q", "hub", "p"]);
+    const restores = ["hub", "q"].map((name) => linked.checkpoint(name));
+    const move = () => (["begin", "finish"] as const).map((step) => stepMove(linked, step, [0], "p"));
+    expect([...move(), payOn(linked, "p", 0, 1, { amount: 30 })]).toEqual(["", "", "settled"]);
+    const silent = linked.chain("p");
+    const peers = new Map([["p", linked.peer("p")]]);
+    linked.chains.delete("p");
+    for (const restore of restores) restore();
+    peers.set("q", linked.peer("q"));
+    function giveUp(name: string): void {
+      const peer = peers.get(name)!;
+      expect(linked.govern("hub", { kind: "set-link", name, peer, assumeNothingLost: true })).toBe("");
+    }
+    linked.relink("q");
+    linked.relayAll();
+    const restoreAgain = linked.checkpoint("hub");
+    if (isResent) {
+      giveUp("p");
+      linked.relayAll();
+      expect(payOn(linked, "q", 0, 1, { amount: 30 }), "the resend").toBe("settled");
+    }
+    restoreAgain();
+    linked.chains.set("p", silent);
+    /** Links what the command would, if it can read these shards. Returns why it leaves each out; "" if it does not. */
+    function renew(names = ["p", "q"]): string[] {
+      const unknown = linked.shards.filter((name) => !names.includes(name)).map((name) => ({ name, reason: "" }));
+      const family: Family = { kind: "family", hub: view("hub"), shards: names.map(view), unknown };
+      const reasons = family.shards.map((shard) => checkEarlierWait(family, shard));
+      for (const [i, name] of names.entries()) if (reasons[i] === "") linked.relink(name);
+      linked.relayAll();
+      return reasons;
+    }
+    return { linked, move, giveUp, renew };
+  }
+
+  test("credits a resent payment once, because it has to give the same shard up again", () => {
+    const { linked, giveUp, renew } = restoreTwice(true);
+    const first = renew();
+    giveUp("p");
+    const [second, third] = [renew(), renew()];
+    expect(linked.balance("hub", 1)).toBe(130);
+    expect(first).toEqual([toGiveUp("p"), toGiveUp("p")]);
+    expect([...second, ...third]).toEqual([later, "", "", ""]);
+    expect(payOn(linked, "hub", 1, 0)).toBe("settled");
+  });
+
+  test("credits it once if the shard that remembers is silent, and is given up instead", () => {
+    const { linked, move, giveUp, renew } = restoreTwice(true);
+    expect(renew(["p"])).toEqual([toGiveUp("q")]);
+    giveUp("q");
+    expect(renew()).toEqual(["", later]);
+    expect(move()[0]).toBe("");
+    expect([...renew(), linked.balance("hub", 1)]).toEqual(["", "", 130]);
+  });
+
+  test("links all shards if that wait never ended", () => {
+    const { linked, move, renew } = restoreTwice(false);
+    expect([...renew(), move()[0], linked.balance("hub", 1)]).toEqual(["", "", "", 130]);
+  });
 });
 
 test("the audit names a lost bank, and a lost account in full", () => {

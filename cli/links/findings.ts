@@ -78,6 +78,33 @@ export function checkLineage(hub: ChainView, shard: ChainView): string {
   return "";
 }
 
+/** Returns the hubs whose lost moves this one awaits only because it was restored into an earlier wait. */
+export const awaitedAgain = ({ links }: ChainView): readonly string[] =>
+  links?.awaitsShards ? (links.formerHubs ?? []).slice(0, -1) : [];
+
+/**
+ * Returns why the shard must not be linked yet; "" if it may. An earlier wait may have ended without some shards, whose
+ * banks have then resent their payments in others. The hub has lost that, but the shards that it let pay remember it.
+ * A hub credits a shard's first packet, so all that it waits for have to agree before any of them is linked.
+ */
+export function checkEarlierWait({ hub, shards, unknown }: Family, shard: ChainView): string {
+  const earlier = awaitedAgain(hub);
+  if (earlier.length === 0 || endAt(shard, hub)?.peer.chainId === hub.chainId) return "";
+  const isAwaited = ({ name }: { readonly name: string }) => findLink(hub.links, name)?.recovering === true;
+  if (!isAwaited(shard)) return `Renew it once ${hub.swarm} no longer waits for its other shards.`;
+  const giveUp = (name: string) => `swarm link renew ${hub.swarm} ${name} --assume-nothing-lost`;
+  const silent = unknown.find(isAwaited)?.name;
+  if (silent) return `Only ${silent} may know which shards were given up. Bring it back, or run: ${giveUp(silent)}`;
+  const lastEnded = ({ links }: ChainView) => earlier.findLastIndex((id) => links?.formerHubs?.includes(id));
+  const awaited = shards.filter(isAwaited).toSorted((a, b) => lastEnded(a) - lastEnded(b));
+  const [behind = shard, ahead = shard] = [awaited[0], awaited.at(-1)];
+  if (lastEnded(behind) === lastEnded(ahead)) return "";
+  return (
+    `${ahead.name} shows that a former hub has gone on, and ${behind.name} has not heard of it. ` +
+    `Banks may have resent what they paid in ${behind.name}, so give it up: ${giveUp(behind.name)}`
+  );
+}
+
 /** Returns receiver and sender: first towards the hub, then from it. */
 export const bothWays = (hub: ChainView, shard: ChainView) =>
   [

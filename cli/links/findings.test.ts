@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { readStartFile } from "../../devnet/read-start-file.ts";
+import { resolvedDestination } from "../../operator/api/spec/storage.ts";
 import { readQuickstart } from "../../operator/api/testing/quickstart.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { accountRowOf } from "../../protocol/ledger/links/directory.ts";
@@ -19,7 +20,7 @@ import {
   findObstacles,
   renewalOf,
 } from "./findings.ts";
-import { finishMove } from "./move.ts";
+import { finishMove, protectedHeight } from "./move.ts";
 import { buildAudit, verdictOf } from "./reports.ts";
 import { findTies } from "./retire.ts";
 import type { Steps } from "./steps.ts";
@@ -353,6 +354,16 @@ test.each([
   const reader = { chain: async () => ({ ...hub, links: { ...hub.links, all } }) };
   const outcome = await finishMove({ reader, deadline: 0 } as unknown as Steps, family(), [bank], "q");
   expect(outcome).toMatchObject({ code: exitCodes.timeout, reason: expect.stringMatching(waitsFor) });
+});
+
+test("a move relies on no checkpoint in a store that the swarm has left", () => {
+  const storeAt = (bucket: string) => ({ s3: { bucket, region: "eu-north-1", credentialsSecret: "store" } });
+  const verification = { verifiedAt: "2026-01-01T00:00:00Z", replayedTo: 9, stateRoot: "" };
+  const status = { conditions: [], chainId: "ab", height: 8, verification, destination: storeAt("former") };
+  const heightWith = (bucket: string, spec = {}) =>
+    protectedHeight({ spec, status }, "ab", resolvedDestination.parse(storeAt(bucket)));
+  expect([heightWith("former"), heightWith("present")]).toEqual([8, undefined]);
+  expect(heightWith("present", { destination: storeAt("former") }), "with a destination of its own").toBe(8);
 });
 
 test("a bank does not move to a home without its residency zone", () => {

@@ -1,7 +1,10 @@
 /** `swarm link move`. Each step is derived from the chains' state, so that a second run continues the first. */
-import { apiVersion } from "../../operator/api/common.ts";
+import { apiVersion, parseStored } from "../../operator/api/common.ts";
+import { checkpointDestination, type Destination, destination } from "../../operator/api/spec/storage.ts";
 import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
+import type { JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
+import { isInPlace } from "../../operator/plan/checkpoints/destination.ts";
 import { checkMoveEnd } from "../../protocol/ledger/links/move-end.ts";
 import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
@@ -73,7 +76,7 @@ async function beginMove(steps: Steps, family: Family, bics: string[], options: 
   const obstacles = findObstacles(family, later, names, to, Date.now());
   for (const name of new Set([hubName, to, ...leaving.map(homeOf)])) {
     const chain = chainNamed(later, name);
-    const store = chain ? await checkStore(steps, chain.swarm) : unreadable(later, name);
+    const store = chain ? await findStore(steps, chain.swarm) : unreadable(later, name);
     if (store.kind === "failed") obstacles.push(store.reason);
   }
   obstacles.push(...(await checkZones(steps, later, names, to)));
@@ -165,25 +168,36 @@ function awaitRecovery(hub: ChainView) {
   return failed(exitCodes.refused, `No move ends until the hub has all that it lost: ${lost.join(", ")}. ${advice}`);
 }
 
-async function checkStore({ cluster }: Steps, swarm: string): Promise<Outcome> {
+async function findStore({ cluster }: Steps, swarm: string) {
   const read = await readSpec(cluster, swarm);
   if (read.kind === "failed") return read;
-  if (read.spec.checkpoints) return done;
+  const place = checkpointDestination(read.spec);
+  if (place) return { kind: "store", place } as const;
   return failed(exitCodes.refused, `Swarm ${swarm} has no store for the move's checkpoint. Set spec.checkpoints.`);
+}
+
+/**
+ * Returns the height up to which a SwarmCheckpoint protects the chain; undefined if it does not. `store`: the swarm's
+ * present one. A store that the swarm has left may be emptied at any time.
+ */
+export function protectedHeight(object: JsonRecord, chainId: string, store: Destination): number | undefined {
+  const status = readCheckpointStatus(object["status"]);
+  if (status?.chainId !== chainId || !status.verification) return undefined;
+  const own = parseStored(destination, Object(object["spec"]).destination).data;
+  return isInPlace({ destination: own ?? store, status }) ? status.height : undefined;
 }
 
 /** Resolves once the chain has a verified checkpoint at or above the height. */
 async function ensureCheckpoint(steps: Steps, { swarm, chainId }: ChainView, height: number): Promise<Outcome> {
   const { cluster, reader } = steps;
-  const store = await checkStore(steps, swarm);
-  if (store.kind === "failed") return store;
   let attempt = 0;
   return until(steps, async () => {
+    const store = await findStore(steps, swarm);
+    if (store.kind === "failed") return store;
     const listed = await listObjects(cluster, swarmCheckpoints);
     if (listed.kind === "failed") return listed;
+    if (listed.objects.some((each) => (protectedHeight(each, chainId, store.place) ?? -1) >= height)) return done;
     const all = new Map(listed.objects.map(({ metadata, status }) => [metadata.name, readCheckpointStatus(status)]));
-    const verified = [...all.values()].filter((status) => status?.chainId === chainId && status.verification);
-    if (verified.some((status) => (status?.height ?? 0) >= height)) return done;
     const due = height + provingBlocks(attempt);
     const name = `move-${chainId.slice(0, 8)}-${due}`;
     const own = all.get(name);

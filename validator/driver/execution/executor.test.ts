@@ -12,8 +12,8 @@ async function yieldTimes(batches: number, steps: number, backlog: number): Prom
       monotonic += 0.5;
     }
   }
-  const pace = createTimeSlicer(clock, () => backlog);
-  for (let i = 0; i < batches; i++) await pace(batch());
+  const slicer = createTimeSlicer(clock, () => backlog);
+  for (let i = 0; i < batches; i++) await slicer.run(batch());
   // The executor yields at the end of each block.
   await clock.yield();
   return turns;
@@ -27,4 +27,13 @@ test("many small batches take as many time slices as one large one", async () =>
 test("time slices grow with the backlog, but votes wait for at most 16 ms", async () => {
   expect(await yieldTimes(8, 4, 3)).toEqual([8, 16]);
   expect(await yieldTimes(16, 4, 100)).toEqual([16, 32]);
+});
+
+test("work without steps yields only when it has used up a slice", async () => {
+  let monotonic = 0;
+  const turns: number[] = [];
+  const clock = { now: () => ({ monotonic, wall: 0 }), yield: async () => void turns.push(monotonic) };
+  const slicer = createTimeSlicer(clock, () => 0);
+  for (; monotonic <= 5; monotonic++) await slicer.yieldIfDue();
+  expect(turns).toEqual([2, 4]);
 });

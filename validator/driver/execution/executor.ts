@@ -45,21 +45,25 @@ const sliceMs = 2;
  */
 const maxSliceMs = 16;
 
-/**
- * Returns a function that runs steps in time slices. All its calls share them, because a block may have many small
- * batches.
- */
+/** Divides work into time slices. All calls share them, because a block may have many small batches. */
 export function createTimeSlicer(clock: Pick<DriverContext["clock"], "now" | "yield">, backlog: () => number) {
   let began = clock.now().monotonic;
   const isSliceOver = () => clock.now().monotonic - began >= Math.min(sliceMs * (1 + backlog()), maxSliceMs);
-  return async (steps: Iterator<void>): Promise<void> => {
-    for (let isDone = false; !isDone;) {
-      if (isSliceOver()) {
-        await clock.yield();
-        began = clock.now().monotonic;
+  async function awaitNextSlice(): Promise<void> {
+    await clock.yield();
+    began = clock.now().monotonic;
+  }
+  return {
+    async run(steps: Iterator<void>): Promise<void> {
+      for (let isDone = false; !isDone;) {
+        if (isSliceOver()) await awaitNextSlice();
+        isDone = steps.next().done === true;
       }
-      isDone = steps.next().done === true;
-    }
+    },
+    /** Call it before work that has no steps. */
+    async yieldIfDue(): Promise<void> {
+      if (isSliceOver()) await awaitNextSlice();
+    },
   };
 }
 
@@ -88,12 +92,12 @@ export function createExecutor(options: ExecutorOptions): Executor {
     const stateMachine = ledger();
     stateMachine.begin(block);
     const applied: StoredBatch[] = [];
-    const runSliced = createTimeSlicer(clock, () => queue.length);
+    const slicer = createTimeSlicer(clock, () => queue.length);
     for (const reference of block.body.batches) {
       const stored = await load(reference);
       if (!stored) return undefined;
       const authentic = (i: number) => isAuthentic(stored, i, view, block.header.time);
-      await runSliced(measureSteps(clock, observe, "execute", stateMachine.apply(stored.batch, authentic)));
+      await slicer.run(measureSteps(clock, observe, "execute", stateMachine.apply(stored.batch, authentic)));
       applied.push(stored);
     }
     const loading = prepareCrypto(block);

@@ -183,7 +183,7 @@ function asFailure(error: unknown): string {
 /** Returns a function that executes the fork's next block as the executor would; undefined if a batch is missing. */
 function createForkExecutor({ clock, store, runCooperatively }: ReplayOptions, fork: SettlementLedger) {
   // A validator without a vote keeps nobody waiting, so the replay gets the longest slices.
-  const runSliced = createTimeSlicer(clock, () => Number.POSITIVE_INFINITY);
+  const slicer = createTimeSlicer(clock, () => Number.POSITIVE_INFINITY);
   let time = 0;
   const view = createChainView(
     () => fork,
@@ -197,11 +197,11 @@ function createForkExecutor({ clock, store, runCooperatively }: ReplayOptions, f
       const batch = bytes && (await runCooperatively({ sender: "replay" }, checkBatchInSteps(bytes, sha256)));
       if (batch?.kind !== "ok" || batch.value.digest !== digest) return undefined;
       const stored = { batch: batch.value, authenticUnder: [] };
-      await runSliced(fork.apply(batch.value, (message) => isAuthentic(stored, message, view, time)));
+      await slicer.run(fork.apply(batch.value, (message) => isAuthentic(stored, message, view, time)));
     }
     await prepareCrypto(block);
     // Blocks without batches must use up the slice too.
-    await runSliced([].values());
+    await slicer.yieldIfDue();
     return fork.end();
   };
 }

@@ -329,11 +329,7 @@ function createStore(parts: Parts): Store {
     retained: parts.retained,
     replayStarts: parts.replayStarts,
     archive: parts.archive,
-    reportArchive(report) {
-      const recorded = parts.archive.record(report);
-      if (report.zone === "") trail?.readers.expectSecond(parts.archive.hasSecond);
-      return recorded.finally(() => pruneMutex(history.trim));
-    },
+    reportArchive: (report) => parts.archive.record(report).finally(() => pruneMutex(history.trim)),
     backfill: ({ block: past, finalization, outcome, batches, privates }) => {
       async function* parts() {
         for (const { digest, bytes } of batches) yield { name: digest, bytes };

@@ -256,7 +256,7 @@ function archiveStatusOf({ store, ledger, chain }: SettlementOptions): Validator
   const { height, firstHeight, highest, time, problem, signers, wrappingKeys } = store.archive;
   if (!Number.isFinite(height)) return undefined;
   const { anchor } = ledger().epochConfig;
-  const pending = height < anchor.height || store.trail?.readers.isAwaited(anchor.time) === true;
+  const pending = height < anchor.height || store.trail?.readers.isAwaited(anchor.time, store.archive) === true;
   return {
     height,
     firstHeight,

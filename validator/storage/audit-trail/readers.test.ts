@@ -31,7 +31,7 @@ async function open() {
   clock.time += hour;
   await read("first", "second");
   clock.time += 2 * hour;
-  return { clock, read, report, isAwaited: (time = left) => store.trail!.readers.isAwaited(time) };
+  return { clock, read, report, isAwaited: (time = left) => store.trail!.readers.isAwaited(time, store.archive) };
 }
 
 test.each<readonly [Archiver, Archiver]>([

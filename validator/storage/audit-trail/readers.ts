@@ -1,5 +1,7 @@
 /** Tracks how far each of a site's two main archivers has read the trail, since neither copies it from the other. */
 
+import type { ArchiveProgress } from "../history/archive-progress.ts";
+
 export type Archiver = "first" | "second";
 
 /** Time for which an archiver that does not read is waited for while the other one reads, ms. */
@@ -8,23 +10,18 @@ export const absentArchiverMs = 86_400_000;
 export interface TrailReaders {
   /** Records a complete export that began at this time, ms since the Unix epoch. */
   record(archiver: Archiver, startedAt: number): void;
-  /** Says whether there are two main archivers. Until one has reported, there may be. */
-  expectSecond(isExpected: boolean): void;
   /** Returns whether the volume is still needed for the records before this time, ms since the Unix epoch. */
-  isAwaited(time: number): boolean;
+  isAwaited(time: number, archive: Pick<ArchiveProgress, "mayHaveSecond">): boolean;
 }
 
 /** `now`: ms since the Unix epoch. */
 export function createTrailReaders(now: () => number): TrailReaders {
   const openedAt = now();
   const readAt = new Map<Archiver, number>();
-  let expected: readonly Archiver[] = ["first", "second"];
   return {
     record: (archiver, startedAt) => void readAt.set(archiver, startedAt),
-    expectSecond(isExpected) {
-      expected = isExpected ? ["first", "second"] : ["first"];
-    },
-    isAwaited(time) {
+    isAwaited(time, { mayHaveSecond }) {
+      const expected: readonly Archiver[] = mayHaveSecond ? ["first", "second"] : ["first"];
       const behind = expected.filter((archiver) => (readAt.get(archiver) ?? 0) < time);
       // The only copy is never given up.
       if (behind.length === expected.length) return true;

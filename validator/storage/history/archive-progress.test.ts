@@ -40,11 +40,12 @@ test("a zone that only a dead main archiver lists is no longer waited for after 
 
 test("the first archiver cannot deny a second one that reports", async () => {
   const { progress } = await open();
+  expect(progress.mayHaveSecond).toBe(true);
   await progress.record({ ...report, height: 1 });
-  expect(progress.hasSecond).toBe(false);
+  expect(progress.mayHaveSecond).toBe(false);
   await progress.record({ ...report, isSecond: true, height: 1 });
   await progress.record({ ...report, hasSecond: false, height: 2 });
-  expect(progress.hasSecond).toBe(true);
+  expect(progress.mayHaveSecond).toBe(true);
 });
 
 test("a second archiver is forgotten only once the first has denied it for an hour in which it was silent", async () => {

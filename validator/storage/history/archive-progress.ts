@@ -52,8 +52,8 @@ export interface ArchiveProgress {
   readonly highest: number;
   /** Block time that goes with `height`, ms; 0 if no archiver of a zone has reported. */
   readonly time: number;
-  /** Whether a second main archiver exists. The first alone can deny that only after the second has long been silent. */
-  readonly hasSecond: boolean;
+  /** False once the first main archiver has denied a second one, and that has never reported or long been silent. */
+  readonly mayHaveSecond: boolean;
   readonly dropUpTo: number;
   readonly problem: string;
   readonly signers: readonly string[];
@@ -91,7 +91,10 @@ export async function openArchiveProgress(
   const isSilentMain = (report: ArchiveReport) => report.zone === "" && now() - heardAt[placeOf(report)] >= silentMs;
   const zones = () => [...new Set(["", ...reports.flatMap((each) => (each.zone === "" ? each.zones : []))])];
   const leading = (field: "height" | "time" | "firstHeight") => zones().map((zone) => reportsOf(zone)[0]?.[field] ?? 0);
-  /** By zone: since when its first archiver has denied a second that has not reported since. */
+  /**
+   * By zone: since when its first archiver has denied a second that has not reported since. Silence alone does not
+   * count, or one false report during a long outage of the second would be enough.
+   */
   const deniedSince = new Map<string, number>();
   function isSecondGone({ zone, isSecond, hasSecond }: ArchiveReport): boolean {
     if (isSecond || hasSecond || reportsOf(zone).every((each) => !each.isSecond)) {
@@ -120,8 +123,9 @@ export async function openArchiveProgress(
     get time() {
       return Math.min(...leading("time"));
     },
-    get hasSecond() {
-      return reportsOf("").some(({ isSecond, hasSecond }) => isSecond || hasSecond);
+    get mayHaveSecond() {
+      const main = reportsOf("");
+      return main.length === 0 || main.some(({ isSecond, hasSecond }) => isSecond || hasSecond);
     },
     get dropUpTo() {
       return Math.max(0, ...reports.map(({ dropUpTo }) => dropUpTo));

@@ -38,6 +38,16 @@ test("a zone that only a dead main archiver lists is no longer waited for after 
   expect([progress.height, (await reopen()).height]).toEqual([901, 901]);
 });
 
+test("a main archiver that cannot read its store does not keep a retired zone on its list", async () => {
+  const { progress } = await open();
+  await progress.record({ ...report, hasSecond: true, zones: ["EU"], height: 100 });
+  await progress.record({ ...report, zone: "EU", height: 100 });
+  await progress.record({ ...report, isSecond: true, height: 900 });
+  expect(progress.height).toBe(100);
+  await progress.record({ ...report, hasSecond: true, problem: "no store" });
+  expect(progress).toMatchObject({ height: 900, heightOfAll: 100 });
+});
+
 test("the first archiver cannot deny a second one that reports", async () => {
   const { progress } = await open();
   expect(progress.mayHaveSecond).toBe(true);

@@ -156,16 +156,16 @@ export async function openArchiveProgress(
       const before = reports.find((each) => isSameArchiver(each, report));
       const known = report.height === 0 ? before : undefined;
       const highest = Math.max(report.height, before?.highest ?? 0);
-      const { problem, wrappingKeyId, hasSecond } = report;
+      // What comes from its configuration is current even then.
+      const { problem, wrappingKeyId, hasSecond, zones: listed } = report;
       const isAlone = isSecondGone(report);
       if (report.zone === "") heardAt[placeOf(report)] = now();
       reports = [
         ...reports.filter((each) => (isAlone ? each.zone !== report.zone : each !== before)),
-        { ...(known ?? report), highest, problem, wrappingKeyId, hasSecond },
+        { ...(known ?? report), highest, problem, wrappingKeyId, hasSecond, zones: listed },
       ];
       // A dead archiver's list would have validators wait for a retired zone for ever, and then refuse payments.
-      if (report.zone === "" && report.height > 0)
-        reports = reports.map((each) => (isSilentMain(each) ? { ...each, zones: [] } : each));
+      if (report.zone === "") reports = reports.map((each) => (isSilentMain(each) ? { ...each, zones: [] } : each));
       // A stable order, or two archivers that report in turn would each cause a write.
       reports = zones().flatMap((zone) =>
         reports.filter((each) => each.zone === zone).sort((a, b) => Number(!b.isSecond) - Number(!a.isSecond)),

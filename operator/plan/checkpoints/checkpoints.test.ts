@@ -114,6 +114,9 @@ function applyAction(snapshot: CheckpointSnapshot, action: CheckpointAction, now
   }
 }
 
+const minutesOfCreation = ({ checkpoints }: CheckpointSnapshot) =>
+  checkpoints.map(({ createdAt }) => Math.floor((createdAt - noon) / minute));
+
 const conditionsOf = (snapshot: CheckpointSnapshot, name: string) =>
   snapshot.checkpoints
     .find((each) => each.name === name)
@@ -232,13 +235,20 @@ describe("a restored chain", () => {
     ])
       expect(planCheckpoints({ ...restored, ...waiting }, noon).actions).toEqual([]);
     const { log, plan } = play(restored, [good]);
-    expect([created(log), plan.last?.verified]).toEqual([["create demo-20261123t120000z"], true]);
+    expect([created(log), plan.last?.verified]).toEqual([["create demo-extra-1"], true]);
+  });
+
+  test("a later plan that does not see that one yet asks for the same name", () => {
+    const [first, repeated] = [minute - 1, minute].map((ms) => planCheckpoints(restored, noon + ms).actions);
+    expect(first).toMatchObject([{ kind: "create" }]);
+    expect(repeated).toEqual(first);
   });
 
   test("tries again after ten minutes if that one is given up", () => {
     const failures = Array.from({ length: 5 }, () => ({ failure: { reason: "NoSource", message: "none" } }));
-    const { log, plan } = play(restored, [...failures, good], 80);
-    expect(created(log)).toEqual(["create demo-20261123t120000z", "create demo-20261123t121000z"]);
+    const { log, plan, snapshot } = play(restored, [...failures, good], 80);
+    expect(created(log)).toEqual(["create demo-extra-1", "create demo-extra-2"]);
+    expect(minutesOfCreation(snapshot)).toEqual([0, 10]);
     expect(plan.last?.verified).toBe(true);
   });
 });
@@ -254,8 +264,8 @@ describe("when the destination changes", () => {
   test("a checkpoint is taken at once, and the swarm is not fresh without it", () => {
     const { snapshot } = play(yearly, [good], 5);
     expect(planCheckpoints(snapshot, noon + minute)).toMatchObject({ actions: [], fresh: { status: "True" } });
-    const { actions, fresh, statuses } = planCheckpoints(moved(snapshot), noon + minute);
-    expect(actions).toMatchObject([{ kind: "create", name: "demo-20261123t120100z" }]);
+    const { actions, fresh, statuses } = planCheckpoints(moved(snapshot), noon + minute - 1);
+    expect(actions).toMatchObject([{ kind: "create", name: "demo-extra-2" }]);
     expect([fresh?.reason, statuses.size]).toEqual(["NoCheckpointYet", 0]);
   });
 
@@ -270,9 +280,9 @@ describe("when the destination changes", () => {
 
   test("those that fail their test are replaced ever more seldom", () => {
     const forged = { written: written(16), failure: { reason: "RootMismatch", message: "another root" } };
-    const { log } = play(yearly, Array(10).fill(forged), 100);
-    const times = log.filter((each) => each.startsWith("create ")).map((each) => each.slice(-7, -3));
-    expect(times).toEqual(["1200", "1220", "1300"]);
+    const keeping = { ...yearly, policy: { ...yearly.policy, retention: 10 } };
+    const { snapshot } = play(keeping, Array(10).fill(forged), 100);
+    expect(minutesOfCreation(snapshot)).toEqual([0, 20, 60]);
   });
 });
 

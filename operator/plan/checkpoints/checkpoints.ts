@@ -179,8 +179,8 @@ function planNextRun(
 }
 
 /**
- * Creates the checkpoints that are due by schedule, by height and because none counts. Each name derives from the moment
- * or height, so that a repeated plan creates nothing twice.
+ * Creates the checkpoints that are due by schedule, by height and because none counts. No name derives from the present
+ * time, so that a plan which does not see its last creation yet creates nothing twice.
  */
 function planDueCheckpoints(
   snapshot: CheckpointSnapshot,
@@ -213,11 +213,16 @@ function planDueCheckpoints(
     add(nameAt(latest), `No checkpoint was made for ${policy.everyBlocks} seconds.`);
   const missing = missingDueAt(snapshot, checkpoints);
   if (missing !== undefined && missing <= now && actions.length === 0)
-    add(
-      nameAt(now - (now % 60_000)),
-      "The chain has no checkpoint at its destination that a restore could begin with.",
-    );
+    add(extraName(snapshot), "The chain has no checkpoint at its destination that a restore could begin with.");
   return actions;
+}
+
+/** Returns the first free name for a checkpoint that no moment and no height asks for. */
+function extraName({ swarm, checkpoints }: CheckpointSnapshot): string {
+  const taken = new Set(checkpoints.map(({ name }) => name));
+  let number = 1;
+  while (taken.has(`${swarm}-extra-${number}`)) number += 1;
+  return `${swarm}-extra-${number}`;
 }
 
 /**

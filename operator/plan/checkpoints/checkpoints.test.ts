@@ -278,6 +278,19 @@ describe("when the destination changes", () => {
     expect(recorded({ failure: { reason: "StoreUnavailable", message: "away" } })).toEqual(bucket);
   });
 
+  test("after a change back, the store that did not work is no longer reported", () => {
+    const before = play(yearly, [good], 5).snapshot;
+    const mistaken = manualCheckpoint("mistaken", { scheduled: true, createdAt: noon + minute, destination: bucket });
+    const failure = { reason: "StoreUnavailable", message: "no such bucket" };
+    const runs = [run("mistaken", noon + minute, { failure })];
+    const away = { ...before, checkpoints: [...moved(before).checkpoints, mistaken], runs };
+    const { fresh, statuses } = planCheckpoints(away, noon + 2 * minute);
+    expect(fresh?.reason).toBe("StoreUnreachable");
+    const givenUp = { scheduled: true, status: { ...statuses.get("mistaken")!, attempts: 5 } };
+    const back = { ...before, checkpoints: [...before.checkpoints, manualCheckpoint("mistaken", givenUp)] };
+    expect(planCheckpoints(back, noon + 3 * minute).fresh?.status).toBe("True");
+  });
+
   test("those that fail their test are replaced ever more seldom", () => {
     const forged = { written: written(16), failure: { reason: "RootMismatch", message: "another root" } };
     const keeping = { ...yearly, policy: { ...yearly.policy, retention: 10 } };

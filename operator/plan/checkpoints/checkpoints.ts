@@ -291,12 +291,17 @@ function planRetention(
 export const storeUnreachable = "StoreUnreachable";
 const storeReasons: readonly string[] = ["StoreUnavailable", "NotLocked", "ClockWrong"];
 
-/** Says why the last run that ended could not use its store. A next run changes nothing until it has ended too. */
+/**
+ * Says why the last run that ended could not use its store, unless the swarm has left that. A next run changes nothing
+ * until it has ended too.
+ */
 function storeFault(
   { conditions }: CheckpointSnapshot,
   checkpoints: readonly ObservedCheckpoint[],
 ): string | undefined {
-  const tried = checkpoints.filter(({ scheduled, deleting, status }) => scheduled && !deleting && status?.startedAt);
+  const tried = checkpoints
+    .filter(isInPlace)
+    .filter(({ scheduled, deleting, status }) => scheduled && !deleting && status?.startedAt);
   const last = tried.toSorted((a, b) => Date.parse(a.status!.startedAt!) - Date.parse(b.status!.startedAt!)).at(-1);
   const outcome = last?.status?.conditions.find(({ type }) => type === "Complete");
   if (outcome?.status === "Unknown")

@@ -11,21 +11,13 @@ import {
   finalizes,
   genesisAnchor,
   parseHandoverSet,
+  passTrust,
   trustedSetOf,
-  verifyHandover,
 } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 
 /** Returns those of an archive's handovers that follow from genesis. Its readers pass over any others. */
-export function verifiedHandovers(handovers: readonly Handover[], { genesis, chainId }: FollowedChain): Handover[] {
-  const verified: Handover[] = [];
-  let trusted = genesisAnchor(genesis, chainId, signatureChecks).config;
-  for (const handover of handovers) {
-    const next = verifyHandover(signatureChecks, trusted, handover);
-    if (next.kind === "refused") continue;
-    verified.push(handover);
-    trusted = next.config;
-  }
-  return verified;
+export function verifiedHandovers(handovers: readonly Handover[], { genesis, chainId }: FollowedChain) {
+  return passTrust(signatureChecks, genesisAnchor(genesis, chainId, signatureChecks), handovers).followed;
 }
 
 /**

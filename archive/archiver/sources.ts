@@ -25,9 +25,9 @@ import { decodeHandover, type Handover } from "../../protocol/ledger/proofs/sett
 import {
   genesisAnchor,
   parseHandoverSet,
+  passTrust,
   type TrustedSet,
   trustedSetOf,
-  verifyHandover,
 } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { provesComponent } from "../../protocol/ledger/trees/state-root.ts";
 import type { GetBlockRangeResponse } from "../../protocol/proto/validator/v1/validator_pb.js";
@@ -89,17 +89,12 @@ function checkResponse(
   state: FollowerState,
   anchor: TrustAnchor,
 ): FetchedRange | string {
-  const handovers = [...state.handovers];
-  let { trusted } = state;
+  const offered = response.handovers.flatMap((bytes) => decodeHandover(bytes) ?? []);
+  if (offered.length < response.handovers.length) return "a handover has an invalid layout";
+  const { trusted, followed, refusal } = passTrust(anchor, state.trusted, offered);
   // Handovers are served to readers, so each must verify even if the anchor is newer.
-  for (const bytes of response.handovers) {
-    const handover = decodeHandover(bytes);
-    if (!handover) return "a handover has an invalid layout";
-    const next = verifyHandover(anchor, trusted.config, handover);
-    if (next.kind === "refused") return next.reason;
-    handovers.push(handover);
-    trusted = next;
-  }
+  if (followed.length < offered.length) return refusal?.reason ?? "a handover does not follow from the trusted set";
+  const handovers = [...state.handovers, ...followed];
   const proven = verifyRange(response.range, [], { ...anchor, ...trusted }, timelessClock);
   if (proven.kind === "refused") return proven.reason;
   const { first, last, proof } = proven.range;

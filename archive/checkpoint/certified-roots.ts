@@ -5,7 +5,7 @@ import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import type { SettlementLedger } from "../../protocol/ledger/block-execution.ts";
 import type { FinalBlock } from "../../protocol/ledger/proofs/final-blocks.ts";
 import type { Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
-import { finalizes, verifyHandover } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { finalizes, passTrust, verifyHandover } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 
 export interface ReachedState {
   readonly height: number;
@@ -44,10 +44,9 @@ export function trackCertifiedRoots(ledger: SettlementLedger) {
 
   /** A validator can leave out all but a range's last certificate, whose signers may all be new since the range began. */
   function followHandoversTo(epoch: number): void {
-    while (offered[0] && offered[0].header.epoch <= epoch) {
-      const next = verifyHandover(signatureChecks, trusted, offered.shift()!);
-      if (next.kind === "trusted") trusted = next.config;
-    }
+    const later = offered.findIndex(({ header }) => header.epoch > epoch);
+    const due = offered.splice(0, later < 0 ? offered.length : later);
+    trusted = passTrust(signatureChecks, { config: trusted }, due).trusted.config;
   }
 
   /** A forged block could install any set, so members of the set before must have signed for the new one. */

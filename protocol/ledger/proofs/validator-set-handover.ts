@@ -197,22 +197,35 @@ export function verifyHandover(checks: SignatureChecks, trusted: EpochConfig, ha
 }
 
 /**
- * Verifies a header of any epoch, also of one before the anchor's. The handovers may have been selected for a reader
- * with another anchor, so those that do not lead on from this one are passed over. The caller checks the anchor's age.
+ * Passes trust along handovers that ascend by epoch. They may have been selected for a reader with another anchor, so
+ * those that do not lead on are passed over. The walk ends at the first false one, and `refusal` says what is wrong.
  */
+export function passTrust<From extends Pick<TrustedSet, "config">>(
+  checks: SignatureChecks,
+  from: From,
+  handovers: readonly Handover[],
+): { readonly trusted: From | TrustedSet; readonly followed: readonly Handover[]; readonly refusal?: Refused } {
+  let trusted: From | TrustedSet = from;
+  const followed: Handover[] = [];
+  for (const handover of handovers) {
+    if (handover.header.epoch <= trusted.config.epoch) continue;
+    const next: Trusted | Refused = verifyHandover(checks, trusted.config, handover);
+    if (next.kind === "trusted") {
+      trusted = next;
+      followed.push(handover);
+    } else if (!next.undecided) return { trusted, followed, refusal: next };
+  }
+  return { trusted, followed };
+}
+
+/** Verifies a header of any epoch, also of one before the anchor's. The caller checks the anchor's age. */
 export function verifyFromAnchor(
   anchor: Pick<TrustAnchor, "config"> & SignatureChecks,
   handovers: readonly Handover[],
   last: SignedHeader,
 ): Trusted | Refused {
-  let trusted = anchor.config;
-  for (const handover of handovers) {
-    if (handover.header.epoch <= trusted.epoch) continue;
-    const next = verifyHandover(anchor, trusted, handover);
-    if (next.kind === "trusted") trusted = next.config;
-    else if (!next.undecided) return next;
-  }
-  return verifySigners(anchor, trusted, last);
+  const { trusted, refusal } = passTrust(anchor, anchor, handovers);
+  return refusal ?? verifySigners(anchor, trusted.config, last);
 }
 
 /** Verifies a header by its own set, even if the anchor has another set for that epoch, as happens in a fork. */

@@ -4,10 +4,17 @@
  */
 
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
+import { signatureChecks } from "../../protocol/crypto/set-signature-checks.ts";
 import { rangeLeaves } from "../../protocol/ledger/proofs/block-range.ts";
 import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { decodeFinalBlocks, encodeFinalBlocks } from "../../protocol/ledger/proofs/final-blocks.ts";
-import { parseHandoverSet, trustedSetOf } from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import type { Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
+import {
+  genesisAnchor,
+  parseHandoverSet,
+  passTrust,
+  trustedSetOf,
+} from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { ArchiveDamageError, type BlobReader } from "./blobs.ts";
 import { type HeightSpan, type Place, readMissing, readPrivates, walkCatalog } from "./catalog.ts";
 import type { ArchiveHead, Heads } from "./head.ts";
@@ -27,13 +34,36 @@ export interface OtherDestination {
 
 type Heights = Pick<HeightSpan, "first" | "last">;
 
+/** The handover must be verified. */
+const setOf = (handover: Handover) => trustedSetOf(parseHandoverSet(handover)!, handover.header);
+
+/**
+ * Returns the genuine ones among the other archive's handovers. Its readers pass over the rest, so a faulty archiver
+ * can plant those unnoticed. `own`: this archive's, which are verified, and mostly the same.
+ */
+export function adoptHandovers(
+  own: readonly Handover[],
+  theirs: readonly Handover[],
+  { genesis, chainId, anchor }: FollowedChain,
+): readonly Handover[] {
+  const differing = own.findIndex(({ header }, at) => header.epoch !== theirs[at]?.header.epoch);
+  const shared = differing < 0 ? own : own.slice(0, differing);
+  if (shared.length === theirs.length) return shared;
+  const last = shared.at(-1);
+  const from = last ? setOf(last) : genesisAnchor(genesis, chainId, signatureChecks);
+  const { trusted, followed } = passTrust(signatureChecks, from, theirs);
+  // An archiver that has missed a change of keys has gone on from its anchor.
+  const afterGap = anchor.config.epoch > trusted.config.epoch ? passTrust(anchor, anchor, theirs).followed : [];
+  return [...shared, ...followed, ...afterGap];
+}
+
 /** Returns the next range, which the snapshot has verified; undefined at its end. */
 export async function copyNextRange(
   other: ArchiveSnapshot,
   chain: FollowedChain,
   state: FollowerState,
 ): Promise<FetchedRange | undefined> {
-  const { newest, handovers, directory } = other;
+  const { newest, directory } = other;
   const response = await readArchivedRange(other, chain, {
     first: state.height + 1,
     fromEpoch: newest.header.epoch,
@@ -44,7 +74,8 @@ export async function copyNextRange(
   const decoded = decodeRange(response.range);
   if (decoded.kind === "refused") throw new ArchiveDamageError(`with block ${state.height + 1}`, "cannot be copied");
   const range = decoded.value;
-  const trusted = trustedSetOf(parseHandoverSet(newest)!, newest.header);
+  const trusted = setOf(newest);
+  const handovers = adoptHandovers(state.handovers, other.handovers, chain);
   // The other's range may begin earlier.
   const stored = decodeFinalBlocks(await other.blobs.bytes((await segmentAt(other, range.first)).range.finalBlocks));
   const finalBlocks = encodeFinalBlocks((stored ?? []).filter(({ block }) => block.header.height >= range.first));

@@ -11,14 +11,8 @@ import {
   finalizes,
   genesisAnchor,
   parseHandoverSet,
-  passTrust,
   trustedSetOf,
 } from "../../protocol/ledger/proofs/validator-set-handover.ts";
-
-/** Returns those of an archive's handovers that follow from genesis. Its readers pass over any others. */
-export function verifiedHandovers(handovers: readonly Handover[], { genesis, chainId }: FollowedChain) {
-  return passTrust(signatureChecks, genesisAnchor(genesis, chainId, signatureChecks), handovers).followed;
-}
 
 /**
  * Returns whether the bytes are the range's blocks, and lead to one that a quorum has finalized. `range` and

@@ -6,11 +6,13 @@ import { connectInterchangeable } from "../../client/connect.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { timelessClock } from "../../protocol/crypto/followed-chain.ts";
+import { encodeHandover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import { createSignedChain, restorePoint } from "../../protocol/ledger/testing/signed-chain.ts";
 import { eraBlocks } from "../../protocol/ledger/trees/receipt-history-tree.ts";
 import { openDirectoryStore } from "../stores/directory-store.ts";
+import { createPack } from "./blobs.ts";
 import { openKeyDirectory } from "./destination.ts";
-import { loadHead, openHeads } from "./head.ts";
+import { archiveFolder, loadHead, openHeads } from "./head.ts";
 import { expectServed, runArchiver, serveChain, settingsFor, takeAway } from "./testing/archive-fixture.ts";
 import { verifyArchive } from "./verify.ts";
 
@@ -115,6 +117,26 @@ test("what one archiver has failed to store, the other takes from the validators
   await heads.commit(chain.chainId, { ...head, sequence: head.sequence + 1, time: head.time + 3_600_000 });
   await syncSecondAfterLook();
   await expectServed(await readAlone("second"), chain, paid);
+});
+
+test("a false handover in one archive neither stops the other archiver nor is copied", async () => {
+  const { chain, pay, faults, folders, archivers, readAlone, syncSecondAfterLook } = await startPair();
+  const paid = pay("only in the first");
+  await archivers.first.sync();
+  await archivers.first.stop();
+  faults.keptFrom = 3;
+  // Readers pass over it, because it is not of a later epoch than their anchor.
+  const planted = { ...chain.range(1).proof, set: new Uint8Array(1) };
+  const store = openDirectoryStore(folders.first);
+  const pack = createPack(`${archiveFolder(chain.chainId)}/chain/planted`);
+  const handovers = pack.addJson([toHex(encodeHandover(planted))]);
+  await pack.write(store);
+  const heads = openHeads(store, openKeyDirectory(folders.first));
+  const head = (await heads.load(chain.chainId))!;
+  await heads.commit(chain.chainId, { ...head, sequence: head.sequence + 1, handovers });
+  await syncSecondAfterLook();
+  await expectServed(await readAlone("second"), chain, paid);
+  expect((await loadHead(openDirectoryStore(folders.second), chain.chainId))!.handovers).toBeUndefined();
 });
 
 test("after headers that no validator proves, only later blocks count for a restore, also after a restart", async () => {

@@ -27,7 +27,7 @@ import { concernsBanks, indexEntriesOf } from "./block-contents.ts";
 import { appendToCatalog, emptyLists, joinSpans, type Place, type Segment } from "./catalog.ts";
 import type { ArchiverConfig } from "./config.ts";
 import { removeBelow } from "./expiry.ts";
-import { areBlocksOfRange, verifiedHandovers } from "./final-blocks.ts";
+import { areBlocksOfRange } from "./final-blocks.ts";
 import { findBeginning, firstHead } from "./first-head.ts";
 import { type ArchiveHead, archiveFolder, beginningAt, type Heads, loadHead } from "./head.ts";
 import { extendIndex } from "./id-index.ts";
@@ -172,12 +172,11 @@ function appendCopy(
   { takesUnproven }: { readonly takesUnproven: boolean },
 ): Promise<Appended> {
   const { chain, other } = context;
-  const handovers = verifiedHandovers(theirs.handovers, chain);
   return appendSegment(context, head, {
     async nextRange(state) {
       const copy = await copyNextRange(theirs, chain, state);
       if (!copy || !isReplayed(context, copy.range.first)) return copy;
-      if (areBlocksOfRange(copy.response.finalBlocks, copy.range, handovers, chain)) return copy;
+      if (areBlocksOfRange(copy.response.finalBlocks, copy.range, copy.handovers, chain)) return copy;
       if (takesUnproven) return { ...copy, isUnproven: true };
       throw new UnprovenCopyError(`with block ${copy.range.first}`, "has headers that are not certified");
     },

@@ -201,7 +201,8 @@ export function archiverObjects(
     { kind: services, object: service },
     ...instancesOf(spec).flatMap((instance) => {
       const name = nameOf(swarm, instance);
-      const data = { "config.json": `${JSON.stringify(configOf(input, instance, platform), undefined, 2)}\n` };
+      const config = configOf(input, instance, platform);
+      const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
       const { pvc } = instance.destination;
       return [
         ...(pvc ? [{ kind: persistentVolumeClaims, object: buildStoreVolume(swarm, name, "archiver", pvc) }] : []),
@@ -209,7 +210,7 @@ export function archiverObjects(
           kind: configMaps,
           object: buildManifest("ConfigMap", { metadata: ownedMetadata(swarm, name, labels), data }),
         },
-        { kind: deployments, object: archiverDeployment(input, instance, platform) },
+        { kind: deployments, object: archiverDeployment(input, instance, config, platform) },
       ];
     }),
   ];
@@ -346,10 +347,14 @@ function outgoingUseOf(spec: ValidatorSwarmSpec, instance: Instance): OutgoingUs
   };
 }
 
-function archiverDeployment(input: ArchiverInput, instance: Instance, platform: Platform): KubeObject {
+function archiverDeployment(
+  input: ArchiverInput,
+  instance: Instance,
+  config: ReturnType<typeof configOf>,
+  platform: Platform,
+): KubeObject {
   const { swarm, spec } = input;
   const { name } = swarm.metadata;
-  const config = configOf(input, instance, platform);
   const workload: ControlledWorkload = {
     swarm,
     component: "archiver",

@@ -23,10 +23,11 @@ export function exporterObjects(input: FollowerInput, exported: Export, platform
   const { name } = swarm.metadata;
   const { object: owner } = exported;
   const metadata = ownedMetadata(swarm, exporterName(name, owner.metadata.name), swarmLabels(name, "exporter"), owner);
-  const data = { "config.json": `${JSON.stringify(configOf(input, exported, platform), undefined, 2)}\n` };
+  const config = configOf(input, exported, platform);
+  const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
   return [
     { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
-    { kind: deployments, object: exporterDeployment(input, exported, platform) },
+    { kind: deployments, object: exporterDeployment(input, exported, config) },
   ];
 }
 
@@ -97,12 +98,11 @@ export function exporterContainer(image: string, port: number, spec: ValidatorSw
   };
 }
 
-function exporterDeployment(input: FollowerInput, exported: Export, platform: Platform): KubeObject {
+function exporterDeployment(input: FollowerInput, exported: Export, config: ReturnType<typeof configOf>): KubeObject {
   const { swarm, spec } = input;
   const { name } = swarm.metadata;
   const { object: owner, image } = exported;
   const own = exporterName(name, owner.metadata.name);
-  const config = configOf(input, exported, platform);
   const workload: ControlledWorkload = {
     swarm,
     owner,

@@ -34,7 +34,8 @@ export function nettingAgentObjects(input: ClientInput, agent: Agent, platform: 
   const { object: owner, spec } = agent;
   const selector = labelsOf(spec);
   const metadata = ownedMetadata(input.swarm, nettingAgentName(spec), selector, owner);
-  const data = { "config.json": `${JSON.stringify(configOf(input, spec, platform), undefined, 2)}\n` };
+  const config = configOf(input, spec, platform);
+  const data = { "config.json": `${JSON.stringify(config, undefined, 2)}\n` };
   const service = buildManifest("Service", {
     metadata: withGivenAnnotations(metadata, spec.serviceAnnotations),
     spec: { type: spec.serviceType, selector, ports: [{ name: "netting", port: spec.port, targetPort: "netting" }] },
@@ -43,7 +44,7 @@ export function nettingAgentObjects(input: ClientInput, agent: Agent, platform: 
     { kind: persistentVolumeClaims, object: agentVolume(input, agent) },
     { kind: configMaps, object: buildManifest("ConfigMap", { metadata, data }) },
     { kind: services, object: service },
-    { kind: deployments, object: agentDeployment(input, agent, platform) },
+    { kind: deployments, object: agentDeployment(input, agent, config) },
   ];
 }
 
@@ -72,13 +73,11 @@ function configOf(input: ClientInput, agent: NettingAgentSpec, platform: Platfor
 }
 
 function agentDeployment(
-  input: ClientInput,
+  { swarm, spec }: ClientInput,
   { object: owner, spec: agent, image }: Agent,
-  platform: Platform,
+  config: ReturnType<typeof configOf>,
 ): KubeObject {
-  const { swarm, spec } = input;
   const own = nettingAgentName(agent);
-  const config = configOf(input, agent, platform);
   const probe = { httpGet: { path: "/healthz", port: "metrics" }, timeoutSeconds: 5, failureThreshold: 6 };
   const workload: ControlledWorkload = {
     swarm,

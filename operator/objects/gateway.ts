@@ -432,7 +432,7 @@ function workloadOf(input: GatewayInput, release: GatewayRelease, role: Role, pl
 }
 
 /** The order of banks and zones means nothing to a gateway, so another one must not restart it. */
-const inFixedOrder = (config: ReturnType<typeof configOf>) => ({
+export const inFixedOrder = (config: ReturnType<typeof configOf>) => ({
   ...config,
   institutions: config.institutions.toSorted((a, b) => (a.bic < b.bic ? -1 : 1)),
   zones: config.zones.toSorted(),

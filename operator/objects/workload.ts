@@ -119,9 +119,12 @@ const labelsOf = ({ swarm, component, labels }: Workload): Values => ({
 const metadataOf = (workload: Workload) =>
   ownedMetadata(workload.swarm, workload.name, labelsOf(workload), workload.owner);
 
+/** Returns the value of `startupAnnotation` for the pods that run a program with this configuration. */
+export const startupDigest = (program: ReloadingProgram, config: object): string =>
+  hash("sha256", JSON.stringify(startupPart(program, config))).slice(0, 16);
+
 function controllerOf(workload: ControlledWorkload, annotations: Values) {
-  const startup = startupPart(containerOfComponent[workload.component], workload.config);
-  const digest = hash("sha256", JSON.stringify(startup)).slice(0, 16);
+  const digest = startupDigest(containerOfComponent[workload.component], workload.config);
   return {
     metadata: annotated(metadataOf(workload), annotations),
     selector: { matchLabels: labelsOf(workload) },

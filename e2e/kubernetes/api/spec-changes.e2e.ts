@@ -1,4 +1,5 @@
 /** On a real API server, a swarm's objects depend on its present spec, and not on the specs that it had before. */
+import { basename } from "node:path";
 import * as fc from "fast-check";
 import { beforeAll, expect } from "vitest";
 import { seed } from "../../../lib/testing/property-seed.ts";
@@ -20,12 +21,14 @@ import {
   readObject,
   type StoredObject,
 } from "../../../operator/kube/object-types-and-accessors.ts";
+import { inFixedOrder } from "../../../operator/objects/gateway.ts";
 import {
   appliedAnnotation,
   managedSelector,
   startupAnnotation,
   templateOriginAnnotation,
 } from "../../../operator/objects/names.ts";
+import { startupDigest } from "../../../operator/objects/workload.ts";
 import { startModelKubelet } from "../../../operator/testing/model-kubelet.ts";
 import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
 import { scenario, useCleanup } from "../../../testkit/scenario.ts";
@@ -128,7 +131,9 @@ const ownToEachSwarm = new Set([
   ...["uid", "clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort"],
   ...["genesis", "genesis.json", "chainId"],
   // These are digests of texts that contain one of the above, or the namespace.
-  ...[appliedAnnotation, startupAnnotation, templateOriginAnnotation, "validatorswarm.io/config"],
+  ...[appliedAnnotation, templateOriginAnnotation, "validatorswarm.io/config"],
+  // So is this one, which `expectCurrentDigests` therefore compares with its own swarm's configuration.
+  startupAnnotation,
 ]);
 
 /** Returns the part of an object that must not depend on the past. Each exception is something that has to persist. */
@@ -146,11 +151,27 @@ function withoutPast({ kind, metadata, status: _, ...body }: StoredObject): obje
   return { ...own, ...body };
 }
 
+/** Every pod template has the digest of the configuration that its pods would read now, and not of an earlier one. */
+function expectCurrentDigests(objects: readonly StoredObject[]): void {
+  const workloads = objects.filter(({ kind }) => kind === "Deployment" || kind === "StatefulSet");
+  expect(workloads).not.toEqual([]);
+  for (const workload of workloads) {
+    const { metadata, spec } = Object(workload["spec"]).template;
+    const [{ name: program, args }] = spec.containers;
+    const { configMap } = spec.volumes.find((volume: { name: string }) => volume.name === "config");
+    const files = objects.find((each) => each.kind === "ConfigMap" && each.metadata.name === configMap.name);
+    const config = JSON.parse(Object(files?.["data"])[basename(args.at(-1))]);
+    const digest = startupDigest(program, program === "gateway" ? inFixedOrder(config) : config);
+    expect(metadata.annotations[startupAnnotation], workload.metadata.name).toBe(digest);
+  }
+}
+
 /** By kind and name. */
 async function objectsIn(namespace: string): Promise<Record<string, unknown>> {
   const lists = await Promise.all(
     [...childKinds, secrets, certificates].map((kind) => list(kind, namespace, managedSelector)),
   );
+  expectCurrentDigests(lists.flat());
   const titled = lists.flat().map((object) => [`${object.kind} ${object.metadata.name}`, withoutPast(object)]);
   const revive = (field: string, value: unknown): unknown => {
     if (ownToEachSwarm.has(field)) return "(its own)";

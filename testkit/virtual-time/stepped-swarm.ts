@@ -102,11 +102,10 @@ export function isAwaited(message: Uint8Array, payload: Uint8Array): boolean {
   );
 }
 
-interface Assumed {
-  byBank: ReadonlyMap<string, SomeControls>;
-}
-
-function withControls<Bank extends { bic?: string; policy?: string }>(bank: Bank, { byBank }: Assumed): Bank {
+function withControls<Bank extends { bic?: string; policy?: string }>(
+  bank: Bank,
+  byBank: ReadonlyMap<string, SomeControls>,
+): Bank {
   const assumed = byBank.get(bank.bic ?? "");
   const policy = assumed && decodePolicy(bank.policy ?? "");
   return policy ? { ...bank, policy: encodePolicy({ ...policy, controls: { ...policy.controls, ...assumed } }) } : bank;
@@ -130,8 +129,8 @@ export class SteppedSwarm {
   readonly shards = new Map<string, SteppedSwarm>();
   readonly #proxies: Served[] = [];
   #holds = 0;
-  /** A hub shares it with its shards. */
-  #assumed: Assumed = { byBank: new Map() };
+  /** The controls that `permit` has given, by BIC. A hub shares the map with its shards. */
+  #assumed = new Map<string, SomeControls>();
 
   static async start(options: SteppedOptions = {}): Promise<SteppedSwarm> {
     const swarm = await SteppedSwarm.#serve(await SteppedValidator.start(genesisOf(options)), options);
@@ -230,7 +229,8 @@ export class SteppedSwarm {
    */
   permit(institutions: readonly (ControlledSettings & { readonly bic: string })[]): void {
     const needing = institutions.filter((bank) => !isDeepStrictEqual(controlsFor(bank), controlsFor({})));
-    this.#assumed.byBank = new Map(needing.map((bank) => [bank.bic, controlsFor(bank)]));
+    this.#assumed.clear();
+    for (const bank of needing) this.#assumed.set(bank.bic, controlsFor(bank));
   }
 
   /** Returns the banks as the seats report them now. */

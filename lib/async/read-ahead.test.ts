@@ -24,11 +24,12 @@ test("reads more and more at once, up to the bound, and keeps the order", async 
   expect(rounds).toEqual([1, 2, 4, 8, 8, 2]);
 });
 
-test("reads large results one by one", async () => {
+test("reads large results one by one, also when they follow small ones", async () => {
   const { read, rounds } = createReader();
-  const sizes = [1, 1, 1e6, 1e6, 1e6, 1, 1, 1];
-  await Array.fromAsync(readAhead(sizes, read, { bytesOf: (size) => size }));
-  expect(rounds).toEqual([1, 2, 1, 1, 1, 2]);
+  const sizes = [1, 1, 1, 1, 1e6, 1, 1e6, 1e6, 1, 1, 1];
+  const results = readAhead(sizes, async (size, mayRead) => (mayRead(size) ? read(size) : undefined));
+  expect(await Array.fromAsync(results)).toEqual(sizes);
+  expect(rounds).toEqual([1, 2, 2, 1, 1, 1, 1, 2]);
 });
 
 test("a failure waits for its turn, and does not reach a caller that stops before it", async () => {

@@ -2,6 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { createMutex } from "../../lib/async/mutex.ts";
+import { anySize, type MayRead } from "../../lib/async/read-ahead.ts";
 import type { Vault } from "../../lib/keys/vault.ts";
 import { publicWrappingKeys, type WrappingKeys } from "../../lib/keys/wrapping.ts";
 import { encodeCertificate } from "../../protocol/codec/certificate.ts";
@@ -225,8 +226,8 @@ function createStore(parts: Parts): Store {
     return readBlock(await log.read(location, recordKind.block));
   }
 
-  async function readArchivedBlock(at: Height): ReturnType<Store["finalBlock"]> {
-    const kept = await history.block(at);
+  async function readArchivedBlock(at: Height, mayRead: MayRead): ReturnType<Store["finalBlock"]> {
+    const kept = await history.block(at, mayRead);
     const block = kept && readBlock(kept.block);
     const finalization = kept && readCertificate(kept.finalization);
     return block && finalization && { block, finalization };
@@ -281,17 +282,19 @@ function createStore(parts: Parts): Store {
     },
     hasBatch: (digest) => contents.batchAt(digest) !== undefined,
     hasPrivate: (message) => contents.privateAt(message) !== undefined,
-    batch: async (digest, of) => {
+    batch: async (digest, of, mayRead = anySize) => {
       const location = contents.batchAt(digest);
-      if (location === undefined) return of && history.part(of, digest);
+      if (location === undefined) return of && history.part(of, digest, mayRead);
+      if (!mayRead(location.length)) return undefined;
       return (await log.read(location, recordKind.batch)).subarray(batchPrefix);
     },
-    privatePayload: async (message, of) => {
+    privatePayload: async (message, of, mayRead = anySize) => {
       const location = contents.privateAt(message);
       if (location === undefined) {
-        const kept = of && (await history.part(of, message));
+        const kept = of && (await history.part(of, message, mayRead));
         return kept && vault.open(message, kept);
       }
+      if (!mayRead(location.length)) return undefined;
       const sealed = (await log.read(location, recordKind.private)).subarray(privatePrefix);
       const content = vault.open(message, sealed);
       if (content !== undefined) return content;
@@ -300,21 +303,22 @@ function createStore(parts: Parts): Store {
       throw new StorageFaultError({ kind: "corrupt", path, offset: location.offset, message: problem });
     },
     block,
-    outcome: async (at) => {
+    outcome: async (at, mayRead = anySize) => {
       const pending = pendingWrites.outcome(at);
       if (pending) return pending;
       const location = contents.outcomeAt(at);
-      if (location) return (await log.read(location, recordKind.outcome)).subarray(outcomePrefix);
-      return (await history.block(at))?.outcome;
+      if (location === undefined) return (await history.block(at, mayRead))?.outcome;
+      if (!mayRead(location.length)) return undefined;
+      return (await log.read(location, recordKind.outcome)).subarray(outcomePrefix);
     },
-    finalBlock: async (at) => {
+    finalBlock: async (at, mayRead = anySize) => {
       const pending = pendingWrites.final(at);
       if (pending) {
         const held = await block(pending.hash);
         return held && { block: held, finalization: pending.finalization };
       }
       const final = contents.finalAt(at);
-      if (final === undefined) return readArchivedBlock(at);
+      if (final === undefined) return readArchivedBlock(at, mayRead);
       const record = decodeRecord(recordKind.final, await log.read(final.location, recordKind.final));
       const held = await block(final.hash);
       return record?.kind === "final" && held ? { block: held, finalization: record.finalization } : undefined;

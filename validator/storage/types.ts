@@ -1,5 +1,6 @@
 /** The driver's interface to its volume: append-only logs with checksums, read again at the next start. */
 
+import type { MayRead } from "../../lib/async/read-ahead.ts";
 import type { Ballot, Block, Certificate, Digest, Height, Proposal } from "../../protocol/consensus/types.ts";
 import type { AuditTrail } from "./audit-trail/store.ts";
 import type { PartReader } from "./disk-interface.ts";
@@ -123,13 +124,19 @@ export interface Store {
   hasBatch(digest: Digest): boolean;
   /** `message`: messageHash in hexadecimal. */
   hasPrivate(message: string): boolean;
-  /** Reads a batch. `of`: height of a final block with it, for batches that the log has dropped. */
-  batch(digest: Digest, of?: Height): Promise<Uint8Array | undefined>;
-  privatePayload(message: string, of?: Height): Promise<Uint8Array | undefined>;
+  /**
+   * Reads a batch. `of`: height of a final block with it, for batches that the log has dropped. Here and below, a
+   * record that `mayRead` refuses is not read, and the result is undefined.
+   */
+  batch(digest: Digest, of?: Height, mayRead?: MayRead): Promise<Uint8Array | undefined>;
+  privatePayload(message: string, of?: Height, mayRead?: MayRead): Promise<Uint8Array | undefined>;
   block(hash: Digest): Promise<Block | undefined>;
-  finalBlock(height: Height): Promise<{ readonly block: Block; readonly finalization: Certificate } | undefined>;
+  finalBlock(
+    height: Height,
+    mayRead?: MayRead,
+  ): Promise<{ readonly block: Block; readonly finalization: Certificate } | undefined>;
   /** Returns the newest outcome stored for this height. */
-  outcome(height: Height): Promise<Uint8Array | undefined>;
+  outcome(height: Height, mayRead?: MayRead): Promise<Uint8Array | undefined>;
   /** Lowest final height whose block and batches are in the log. A peer that is further behind needs a checkpoint. */
   readonly lowestHeight: Height;
   /**

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import type { MayRead } from "../../../lib/async/read-ahead.ts";
 import { buildBatch } from "../../../protocol/codec/batch.ts";
 import {
   decodeBatches,
@@ -50,4 +51,37 @@ test.each([
   );
   expect(reply.map(({ privates }) => privates.length)).toEqual([given]);
   expect(steps).toBe(batch.messages.length);
+});
+
+test.each([
+  ["are read together if they are small", 100, { served: 15, mostBytes: 8 * 100 }],
+  ["are read one by one if they are large, whatever they state", 600_000, { served: 8, mostBytes: 600_000 }],
+])("after seven small batches, the payloads of eight more %s", async (_, size, expected) => {
+  const batch = buildBatch(1, [samplePayments], undefined, 100);
+  let [bytes, mostBytes] = [0, 0];
+  async function privatePayload(_name: string, of: number, mayRead: MayRead) {
+    const length = of <= 7 ? 100 : size;
+    if (!mayRead(length)) return undefined;
+    bytes += length;
+    mostBytes = Math.max(mostBytes, bytes);
+    await new Promise(setImmediate);
+    bytes -= length;
+    return new Uint8Array(length);
+  }
+  const options: unknown = {
+    async runCooperatively(_: unknown, work: Generator) {
+      for (let step = work.next(); ; step = work.next()) if (step.done) return step.value;
+    },
+    store: { batch: async () => batch.bytes, privatePayload },
+    membership: () => ({ seatOf: () => seatIndex(1), inZone: () => true }),
+    chain: () => ({ zoneName: () => "EU" }),
+    limits: { replyBatches: 16, replyBytes: 1_000_000, batchPrivateBytes: 1_000_000 },
+  };
+  const heights = Array.from({ length: 15 }, (_, i) => height(i + 1));
+  const request = encodeFetchBatches({ digests: heights.map(() => batch.digest), private: true, heights });
+  const reply = unwrap(
+    decodeBatches(await createPeerRequestHandler(options as PeerRequestOptions)("a peer", "fetch-batches", request)),
+  );
+  expect(reply.map(({ privates }) => privates.length)).toEqual(Array(expected.served).fill(1));
+  expect(mostBytes).toBe(expected.mostBytes);
 });

@@ -1,6 +1,6 @@
 /** Serves batches, blocks and checkpoints to other validators, each reply within a bound. */
 
-import { readAhead } from "../../../lib/async/read-ahead.ts";
+import { type MayRead, readAhead } from "../../../lib/async/read-ahead.ts";
 import { parseBatchInSteps } from "../../../protocol/codec/batch.ts";
 import { concat, toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { type BlockBytes, encodeBlock } from "../../../protocol/codec/block.ts";
@@ -84,13 +84,14 @@ export function createPeerRequestHandler(
     const request = decodeFetchBatches(bytes);
     if (request.kind === "refused") return rejectMalformed(from, request.error.reason);
     const { digests, heights, private: wantsPayloads } = request.value;
-    async function load([i, digest]: readonly [number, Digest]): Promise<BatchPush | undefined> {
-      const batch = await store.batch(digest, heights[i]);
-      return batch && { batch, privates: wantsPayloads ? await loadPrivatePayloads(batch, from, heights[i]) : [] };
+    async function load([i, digest]: readonly [number, Digest], mayRead: MayRead): Promise<BatchPush | undefined> {
+      const of = heights[i];
+      const batch = await store.batch(digest, of, mayRead);
+      return batch && { batch, privates: wantsPayloads ? await loadPrivatePayloads(batch, from, of, mayRead) : [] };
     }
     const found: BatchPush[] = [];
     let size = 0;
-    for await (const push of readAhead(digests.slice(0, limits.replyBatches).entries(), load, { bytesOf: pushBytes })) {
+    for await (const push of readAhead(digests.slice(0, limits.replyBatches).entries(), load)) {
       size += pushBytes(push);
       if (found.length > 0 && size > limits.replyBytes) break;
       if (push) found.push(push);
@@ -108,6 +109,7 @@ export function createPeerRequestHandler(
     bytes: Uint8Array,
     from: PeerName,
     of: Height | undefined,
+    mayRead: MayRead,
   ): Promise<BatchPush["privates"]> {
     // A peer may send requests continuously.
     const parsed = await options.runCooperatively({ sender: `member ${from}` }, parseBatchInSteps(bytes, sha256));
@@ -119,9 +121,9 @@ export function createPeerRequestHandler(
     let remainingBytes = of === undefined ? parsed.value.privateBytes : limits.batchPrivateBytes;
     // A faulty member's batch may have the same message many times.
     for (const [name, message] of new Map(parsed.value.hashes.map((hash) => [toHex(hash), hash]))) {
-      const content = await store.privatePayload(name, of);
+      const content = await store.privatePayload(name, of, mayRead);
       remainingBytes -= content?.length ?? 0;
-      if (remainingBytes < 0) break;
+      if (remainingBytes < 0 || !mayRead(0)) break;
       if (content) parts.push({ message, content });
     }
     return parts;
@@ -149,14 +151,14 @@ export function createPeerRequestHandler(
   async function settledBlocks(above: Height, limit: number): Promise<BlockRange & Pick<FetchBlocksReply, "outcomes">> {
     const top = Math.min(above + limit, options.settled());
     const heights = Array.from({ length: top - above }, (_, i) => toHeight(top - i));
-    async function load(at: Height) {
-      const final = await store.finalBlock(at);
-      const outcome = final && (await store.outcome(at));
+    async function load(at: Height, mayRead: MayRead) {
+      const final = await store.finalBlock(at, mayRead);
+      const outcome = final && (await store.outcome(at, mayRead));
       return outcome && { block: encodeBlock(final.block), outcome };
     }
     const found: { readonly block: BlockBytes; readonly outcome: Uint8Array }[] = [];
     let size = 0;
-    for await (const kept of readAhead(heights, load, { bytesOf: (each) => each?.outcome.length ?? 0 })) {
+    for await (const kept of readAhead(heights, load)) {
       if (!kept) break;
       const { block, outcome } = kept;
       size += sizeOf(block) + outcome.length;

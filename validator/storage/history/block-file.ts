@@ -5,6 +5,7 @@
  */
 
 import { crc32 } from "node:zlib";
+import type { MayRead } from "../../../lib/async/read-ahead.ts";
 import type { Disk } from "../disk-interface.ts";
 import { readAt, withFile } from "../file-helpers.ts";
 
@@ -163,11 +164,17 @@ export async function openRun(disk: Disk, directory: string, name: string): Prom
 }
 
 /** Returns undefined if the bytes are damaged. */
-export async function readHead(disk: Disk, run: Run, height: number): Promise<Head | undefined> {
+export async function readHead(
+  disk: Disk,
+  run: Run,
+  height: number,
+  mayRead: MayRead,
+): Promise<Head | "refused" | undefined> {
   const slot = (height - run.first) * run.step;
   const row = Buffer.from(await readAt(disk, run.path + indexSuffix, slot * entryBytes, entryBytes));
   const entry = decodeEntry(row, 0, slot);
   if (!entry) return undefined;
+  if (!mayRead(entry.length)) return "refused";
   const bytes = Buffer.from(await readAt(disk, run.path + blocksSuffix, entry.offset, entry.length));
   if (bytes.length !== entry.length || crc32(bytes) !== entry.checksum) return undefined;
   const head = decodeHead(bytes);

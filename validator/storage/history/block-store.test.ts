@@ -63,6 +63,22 @@ test("blocks pruned from the log are still served, after restarts too", async ()
   expect(await store.batch(digestAt(1), height(2))).toBeUndefined();
 });
 
+test("a record that its reader has no room for is not read, and does not count as damaged", async () => {
+  const store = await openAt(createSimDisk(createRandom(1)), 1);
+  await settleAndPrune(store, 60);
+  expect([store.hasBatch(digestAt(1)), store.hasBatch(digestAt(60))]).toEqual([false, true]);
+  const noRoom = () => false;
+  expect(await store.finalBlock(height(1), noRoom)).toBeUndefined();
+  for (const at of [1, 60]) {
+    expect(await store.outcome(height(at), noRoom)).toBeUndefined();
+    expect(await readBlock(store, at)).toBe(at);
+    // The history has the block's head in memory now, so it is the part that is refused.
+    expect(await store.batch(digestAt(at), height(at), noRoom)).toBeUndefined();
+    expect(await store.privatePayload(digestOf(`message ${at}`), height(at), noRoom)).toBeUndefined();
+  }
+  expect(store.history.missingBelow(store.lowestHeight)).toBe(0);
+});
+
 test("empty blocks leave the log, and its index, long before they have filled a segment", async () => {
   const options = { random: bytesFrom(createRandom(1)), minFreeBytes: 0 };
   const store = unwrapStore(await openStore(createSimDisk(createRandom(1)), "/v", options));

@@ -5,6 +5,7 @@
  * counts as missing and never as a fault.
  */
 
+import { anySize, type MayRead } from "../../../lib/async/read-ahead.ts";
 import { type Disk, DiskError } from "../disk-interface.ts";
 import { asStorageFault } from "../storage-errors.ts";
 import type { ArchiveProgress } from "./archive-progress.ts";
@@ -35,9 +36,9 @@ export interface History {
   readonly bytes: number;
   /** True if the history is about to drop its oldest blocks, so that there is no room for older ones. */
   readonly isFull: boolean;
-  block(height: number): Promise<ArchivedBlock | undefined>;
+  block(height: number, mayRead?: MayRead): Promise<ArchivedBlock | undefined>;
   /** Returns a batch or sealed private payload of the block at this height. */
-  part(height: number, name: string): Promise<Uint8Array | undefined>;
+  part(height: number, name: string, mayRead?: MayRead): Promise<Uint8Array | undefined>;
   /**
    * Adds a block. Durable after `flush`. `step`: 1 if newer blocks follow, -1 if older ones do. Each direction must
    * have only one caller. Rejects with `StorageFaultError`.
@@ -202,12 +203,15 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
   /** Reads from the first undamaged copy. If there is none, the block counts as missing from now on. */
   async function read<T>(
     height: number,
+    mayRead: MayRead,
     from: (run: Run, head: Head) => Promise<T | undefined>,
   ): Promise<T | undefined> {
     const found = runs.filter((run) => covers(run, height));
     for (const run of found) {
       try {
-        const head = last?.run === run && last.head.height === height ? last.head : await readHead(disk, run, height);
+        const cached = last?.run === run && last.head.height === height ? last.head : undefined;
+        const head = cached ?? (await readHead(disk, run, height, mayRead));
+        if (head === "refused") return undefined;
         if (!head) continue;
         last = { run, head };
         const value = await from(run, head);
@@ -241,13 +245,14 @@ export async function openHistory(disk: Disk, directory: string, options: Histor
     get isFull() {
       return bytes() > fullShare * maxBytes();
     },
-    block: (height) => read(height, async (_, head) => head),
-    async part(height, name) {
-      const found = await read(height, async (run, head) => {
-        if (!head.parts.has(name)) return "absent";
+    block: (height, mayRead = anySize) => read(height, mayRead, async (_, head) => head),
+    async part(height, name, mayRead = anySize) {
+      const found = await read(height, mayRead, async (run, head) => {
+        const part = head.parts.get(name);
+        if (!part || !mayRead(part.length)) return "unread";
         return readPart(disk, run, head, name);
       });
-      return found === "absent" ? undefined : found;
+      return found === "unread" ? undefined : found;
     },
     add: (block, parts, step) =>
       runWrite(step, async () => {

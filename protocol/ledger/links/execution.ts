@@ -76,7 +76,7 @@ export class LinkExecution {
 
   /** Returns what a block of this time (ms) would make of the packet. Changes nothing. */
   judge(state: ChainState, message: PaymentMessage, time: number, block?: BlockSoFar): PacketVerdict {
-    const { checks = this.checks, served = new Set() } = block ?? {};
+    const { checks = this.checks, served = new Map() } = block ?? {};
     if (!isLinked(state)) return refuse("this chain has no links");
     const { accounts, roster } = this;
     let left = maxChecksPerPacket;

@@ -229,7 +229,7 @@ describe("a shard that was given up, and in which a bank began that the hub has 
       linked.chains.set("p", silent);
       renew(linked);
     }
-    return { linked, bringBack };
+    return { linked, silent, bringBack };
   }
 
   test.each([
@@ -253,6 +253,22 @@ describe("a shard that was given up, and in which a bank began that the hub has 
     giveUp(linked, linked.peer("p"));
     admit(linked, "q");
     expect([received(linked), refusal]).toEqual([130, expect.stringMatching(/^p and q disagree on the lost banks/)]);
+  });
+
+  test("is refused in the very block that takes the report of the bank's other home", () => {
+    const { linked, silent } = loseBank(false);
+    const restore = linked.checkpoint("hub");
+    admitAndPay(linked, "q");
+    restore();
+    linked.chains.set("p", silent);
+    for (const name of linked.shards) {
+      linked.relink(name);
+      expect(linked.relay("hub", name)).toBe("packet-taken");
+    }
+    linked.now += sweepIntervalMs({ shard: "p" });
+    for (const name of linked.shards) linked.execute(name);
+    const reports = ["q", "p"].map((name) => linked.packet(name, "hub"));
+    expect(linked.execute("hub", reports)).toEqual(["packet-taken", "packet-refused"]);
   });
 
   test("is credited nothing while the bank could get another home, and comes back once it is added there", () => {

@@ -9,7 +9,7 @@ import { checkPages, type LinkedState } from "./adoption.ts";
 import { decodeIndex, decodePage, hashOf, type Page, pagesDue } from "./directory.ts";
 import { type Packet, readPacket, verifyPacket } from "./packet.ts";
 import { checkReport } from "./recovery.ts";
-import type { Roster } from "./roster.ts";
+import { checkRivals, type Roster, type Served } from "./roster.ts";
 
 export interface TakenPacket {
   readonly kind: "taken";
@@ -36,8 +36,7 @@ export interface Receiver {
   readonly accounts: Accounts;
   readonly roster: Roster;
   readonly checks: SignatureChecks;
-  /** Names the links that have taken a packet in this block. */
-  readonly served: { has(name: string): boolean };
+  readonly served: Served;
   /** Block time, ms. */
   readonly time: number;
 }
@@ -67,10 +66,13 @@ export function judgePacket(receiver: Receiver, message: PaymentMessage): Packet
 }
 
 /** Totals name accounts by index, which a restored hub may have lost or given to another bank. */
-function judgeAccounts({ state, roster }: Receiver, { outbox, pages }: Packet, taken: TakenPacket): PacketVerdict {
+function judgeAccounts(receiver: Receiver, { outbox, pages }: Packet, taken: TakenPacket): PacketVerdict {
+  const { state, roster, served } = receiver;
   if (pages.length > 0 || outbox.directory) return refuse("it is from a hub, and so is this chain");
   const conflict = roster.check(state, taken.link, outbox) || checkReport(state, taken.link, outbox);
   if (conflict) return refuse(conflict);
+  const rivalry = checkRivals(state, outbox, served);
+  if (rivalry) return refuse(rivalry);
   // Until it has compared the directory with its own, the shard's totals may have undone payments, and lack debts.
   return outbox.ahead ? taken : stale("the shard has to read this hub's directory first");
 }

@@ -80,8 +80,7 @@ export class Roster {
         if (fault) return hasRow && fault !== notListed ? differing(table) : `${link.name} ${fault}`;
       }
     }
-    const rival = openLinks(state.links).find((other) => other.name !== link.name && contradicts(lost, other.lost));
-    return rival ? `${link.name} and ${rival.name} disagree on the lost banks: restore the one that was given up` : "";
+    return "";
   }
 
   /** Returns the part of a shard's roster that a hub of this size has too; undefined if that is all of it. */
@@ -104,6 +103,20 @@ export class Roster {
 
 /** The hub has to add a bank in its first home, and repeat its moves. */
 const lostBank = (bank: InstitutionState): Lost["banks"][number] => ({ bic: bank.bic, home: firstHomeOf(bank) });
+
+/** By the link's name, the packets that this block has taken. They reach the state only at its end. */
+export type Served = ReadonlyMap<string, { readonly outbox: Outbox }>;
+
+/** Returns why the hub cannot take a shard's lost banks beside those that it has from another; "" if it can. */
+export function checkRivals({ links }: ChainState, { name, lost }: Outbox, served: Served): string {
+  if (!lost) return "";
+  function reportOf(link: Link): Lost | undefined {
+    const packet = served.get(link.name);
+    return packet ? hear(link, packet.outbox).lost : link.lost;
+  }
+  const rival = openLinks(links).find((other) => other.name !== name && contradicts(lost, reportOf(other)));
+  return rival ? `${name} and ${rival.name} disagree on the lost banks: restore the one that was given up` : "";
+}
 
 /** Two reports differ if a former hub has gone on without one shard, and has then added a bank in another home. */
 function contradicts({ first, banks }: Lost, other: Lost | undefined): boolean {

@@ -251,6 +251,25 @@ describe("a hub that is restored to a height at which it waited for its shards",
     expect([...renew(), linked.balance("hub", 1)]).toEqual(["", "", 130]);
   });
 
+  test("links a shard that it has never known, so that it can repeat a move there", () => {
+    const { linked, view } = start();
+    linked.checkpoint("hub")();
+    for (const name of linked.shards) linked.relink(name);
+    const restoreAgain = linked.checkpoint("hub");
+    linked.relayAll();
+    linked.add("r");
+    linked.relayAll();
+    expect(stepMove(linked, "begin", [0], "r")).toBe("");
+    restoreAgain();
+    const family: Family = { kind: "family", hub: view("hub"), shards: linked.shards.map(view), unknown: [] };
+    expect(family.shards.map((shard) => checkEarlierWait(family, shard))).toEqual(["", "", ""]);
+    const unaware = { ...view("r"), links: { ...view("r").links!, formerHubs: undefined } };
+    expect(checkEarlierWait(family, unaware), "if the earlier wait has ended without it").toEqual(later);
+    for (const name of linked.shards) linked.relink(name);
+    linked.relayAll();
+    expect([stepMove(linked, "begin", [0], "r"), view("hub").links?.awaitsShards]).toEqual(["", undefined]);
+  });
+
   test("links all shards if that wait never ended", () => {
     const { linked, move, renew } = restoreTwice(false);
     expect([...renew(), move()[0], linked.balance("hub", 1)]).toEqual(["", "", "", 130]);

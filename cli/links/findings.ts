@@ -8,7 +8,7 @@ import { checkExpiry } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
 import { firstHomeOf, type Home, homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
-import { findLink, type Link, type Links, unknownChainOf } from "../../protocol/ledger/state/links/state.ts";
+import { findLink, type Link, type Links, openLinks, unknownChainOf } from "../../protocol/ledger/state/links/state.ts";
 import { decodeTotals, unwrapTotal } from "../../protocol/ledger/state/links/totals.ts";
 import type { Flow } from "./json-output-schemas.ts";
 
@@ -91,13 +91,16 @@ export function checkEarlierWait({ hub, shards, unknown }: Family, shard: ChainV
   const earlier = awaitedAgain(hub);
   if (earlier.length === 0 || endAt(shard, hub)?.peer.chainId === hub.chainId) return "";
   const isAwaited = ({ name }: { readonly name: string }) => findLink(hub.links, name)?.recovering === true;
-  if (!isAwaited(shard)) return `Renew it once ${hub.swarm} no longer waits for its other shards.`;
-  const giveUp = (name: string) => `swarm link renew ${hub.swarm} ${name} --assume-nothing-lost`;
-  const silent = unknown.find(isAwaited)?.name;
-  if (silent) return `Only ${silent} may know which shards were given up. Bring it back, or run: ${giveUp(silent)}`;
   const lastEnded = ({ links }: ChainView) => earlier.findLastIndex((id) => links?.formerHubs?.includes(id));
   const awaited = shards.filter(isAwaited).toSorted((a, b) => lastEnded(a) - lastEnded(b));
   const [behind = shard, ahead = shard] = [awaited[0], awaited.at(-1)];
+  // The wait cannot end without a shard whose link the hub has lost, if a lost move leads into it or out of it.
+  const isForgotten = !openLinks(hub.links).some(({ name }) => name === shard.name);
+  const joinsWait = isForgotten && lastEnded(shard) === lastEnded(ahead);
+  if (!isAwaited(shard) && !joinsWait) return `Renew it once ${hub.swarm} no longer waits for its other shards.`;
+  const giveUp = (name: string) => `swarm link renew ${hub.swarm} ${name} --assume-nothing-lost`;
+  const silent = unknown.find(isAwaited)?.name;
+  if (silent) return `Only ${silent} may know which shards were given up. Bring it back, or run: ${giveUp(silent)}`;
   if (lastEnded(behind) === lastEnded(ahead)) return "";
   return (
     `${ahead.name} shows that a former hub has gone on, and ${behind.name} has not heard of it. ` +

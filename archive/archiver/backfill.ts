@@ -38,23 +38,27 @@ type Heights = Pick<HeightSpan, "first" | "last">;
 const setOf = (handover: Handover) => trustedSetOf(parseHandoverSet(handover)!, handover.header);
 
 /**
- * Returns the genuine ones among the other archive's handovers. Its readers pass over the rest, so a faulty archiver
- * can plant those unnoticed. `own`: this archive's, which are verified, and mostly the same.
+ * Returns this archive's handovers, which are verified, with the genuine ones of the other archive. A faulty archiver
+ * can leave old ones out or plant false ones, because readers with a recent anchor pass over them. `epoch`: that of the
+ * copied header, which no handover may pass.
  */
 export function adoptHandovers(
   own: readonly Handover[],
   theirs: readonly Handover[],
+  epoch: number,
   { genesis, chainId, anchor }: FollowedChain,
 ): readonly Handover[] {
   const differing = own.findIndex(({ header }, at) => header.epoch !== theirs[at]?.header.epoch);
   const shared = differing < 0 ? own : own.slice(0, differing);
-  if (shared.length === theirs.length) return shared;
+  // The two lists are mostly the same, and only what follows their common beginning has to be verified.
   const last = shared.at(-1);
   const from = last ? setOf(last) : genesisAnchor(genesis, chainId, signatureChecks);
   const { trusted, followed } = passTrust(signatureChecks, from, theirs);
   // An archiver that has missed a change of keys has gone on from its anchor.
   const afterGap = anchor.config.epoch > trusted.config.epoch ? passTrust(anchor, anchor, theirs).followed : [];
-  return [...shared, ...followed, ...afterGap];
+  const byEpoch = new Map([...followed, ...afterGap, ...own].map((each) => [each.header.epoch, each]));
+  const due = [...byEpoch.values()].filter(({ header }) => header.epoch <= epoch);
+  return due.sort((a, b) => a.header.epoch - b.header.epoch);
 }
 
 /** Returns the next range, which the snapshot has verified; undefined at its end. */
@@ -75,7 +79,7 @@ export async function copyNextRange(
   if (decoded.kind === "refused") throw new ArchiveDamageError(`with block ${state.height + 1}`, "cannot be copied");
   const range = decoded.value;
   const trusted = setOf(newest);
-  const handovers = adoptHandovers(state.handovers, other.handovers, chain);
+  const handovers = adoptHandovers(state.handovers, other.handovers, newest.header.epoch, chain);
   // The other's range may begin earlier.
   const stored = decodeFinalBlocks(await other.blobs.bytes((await segmentAt(other, range.first)).range.finalBlocks));
   const finalBlocks = encodeFinalBlocks((stored ?? []).filter(({ block }) => block.header.height >= range.first));

@@ -14,10 +14,11 @@ import { formatTime } from "../time.ts";
 
 /** Maximum blocks that a learner may lag the newest proven height and still count as caught up. */
 export const maxLearnerLag = 64;
-/** How long to wait before a refused request is repeated, ms; a change of the spec repeats it at once. */
-const refusalBackoffMs = 600_000;
-/** The same among several sites, where another site's change or absence is the usual cause. */
-const sharedRefusalBackoffMs = 30_000;
+/**
+ * How long to wait before a refused request is repeated, ms; a change of the spec repeats it at once. The usual cause
+ * passes by itself: a member was silent for a moment, or another site's change came first.
+ */
+const refusalBackoffMs = 30_000;
 
 /** Learners that one transaction admits or dismisses. With the longest names they take 41 of its 48 KiB. */
 const maxLearnersAtOnce = 64;
@@ -69,14 +70,13 @@ export function waitIfChainBusy(facts: Facts, chain: Chain, urgent = false): Dec
       `A change of the validator set is agreed, and takes effect when epoch ${chain.epoch + 1} begins. Further changes wait for that.`,
     );
   const { refused } = memory;
-  const backoffMs = (chain.current.sites?.length ?? 0) > 1 ? sharedRefusalBackoffMs : refusalBackoffMs;
-  const again = !refused || refused.generation !== snapshot.swarm.generation || now - refused.at >= backoffMs;
+  const again = !refused || refused.generation !== snapshot.swarm.generation || now - refused.at >= refusalBackoffMs;
   return again || (urgent && !wasUrgent(facts, refused))
     ? undefined
     : wait(
         "Membership",
         "ChainRefused",
-        `The chain refused "${refused.id}": ${refused.reason}. The operator tries again at ${formatTime(refused.at + backoffMs)}, or when the spec changes.`,
+        `The chain refused "${refused.id}": ${refused.reason}. The operator tries again at ${formatTime(refused.at + refusalBackoffMs)}, or when the spec changes.`,
       );
 }
 

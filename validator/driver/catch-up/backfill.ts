@@ -15,7 +15,7 @@ import type { BackfilledBlock } from "../../storage/types.ts";
 import { baseHeight } from "../chain/open-ledger.ts";
 import type { DiskGuard } from "../disk-fault-guard.ts";
 import type { NeededPayloads } from "../execution/needed-payloads.ts";
-import { readHistoryLeaf } from "../execution/receipt-history-store.ts";
+import { createLeafReader } from "../execution/receipt-history-store.ts";
 import { lowestQueryableHeight } from "../execution/settled-block-tracker.ts";
 import type { PeerName } from "../io-interfaces.ts";
 import { matchPrivatePayloads } from "../mempool/batches/receiver.ts";
@@ -64,6 +64,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
   const { clock, runCooperatively, store, guard, membership, ledger } = options;
   /** Blocks up to this height belong to the chain that this one was restored from, or are forgotten or erased. */
   const floor = () => Math.max(baseHeight(options.chain), ledger().forgotten, store.archive.dropUpTo);
+  const readLeaf = createLeafReader(store, ledger);
   let stopped = false;
   const ranking = createPeerRanking<PeerName>(clock);
   /** Peers that did not help since the last one that did. */
@@ -108,7 +109,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     if (store.history.isFull) return undefined;
     // The checkpoint's own block has a header here but no outcome.
     const height = (await store.outcome(lowest)) ? store.history.missingBelow(lowest) : lowest;
-    if (height <= floor() || !(await readHistoryLeaf(store, ledger(), toHeight(height)))) return undefined;
+    if (height <= floor() || !(await readLeaf(toHeight(height)))) return undefined;
     const child = await store.finalBlock(toHeight(height + 1));
     return child && { height: toHeight(height), hash: child.block.header.parent, finalization: child.finalization };
   }
@@ -158,7 +159,7 @@ export function createBackfill(options: BackfillOptions): { stop(): Promise<void
     try {
       for (let i = blocks.length - 1; i >= 0 && !stopped; i--) {
         const block = blocks[i] as Block;
-        const leaf = await readHistoryLeaf(store, ledger(), height);
+        const leaf = await readLeaf(height);
         if (!leaf) break;
         const past =
           block.hash === hash && block.header.height === height

@@ -30,15 +30,22 @@ export function readEraLeaves(store: Pick<Store, "history">, height: Height): Pr
   return store.history.leaves(endOf(Math.floor((height - 1) / eraBlocks)));
 }
 
-/** Returns the block's leaf; undefined if it is not known here. */
-export async function readHistoryLeaf(
-  store: Pick<Store, "history">,
-  { history }: Pick<SettlementLedger, "history">,
-  height: Height,
-): Promise<Uint8Array | undefined> {
-  const leaves = history.leavesOf(Math.floor((height - 1) / eraBlocks)) ?? (await readEraLeaves(store, height));
-  const at = 32 * ((height - 1) % eraBlocks);
-  return leaves && leaves.length > at ? leaves.subarray(at, at + 32) : undefined;
+/**
+ * Returns a function that gives a block's leaf; undefined if it is not known here. It remembers the last era that it
+ * has read from the volume, because thousands of blocks in a row need the same file.
+ */
+export function createLeafReader(store: Pick<Store, "history">, ledger: () => Pick<SettlementLedger, "history">) {
+  let last: { readonly era: number; readonly leaves: Uint8Array | undefined } | undefined;
+  return async (height: Height): Promise<Uint8Array | undefined> => {
+    const era = Math.floor((height - 1) / eraBlocks);
+    let leaves = ledger().history.leavesOf(era) ?? (last?.era === era ? last.leaves : undefined);
+    if (!leaves) {
+      leaves = await readEraLeaves(store, height);
+      last = { era, leaves };
+    }
+    const at = 32 * ((height - 1) % eraBlocks);
+    return leaves && leaves.length > at ? leaves.subarray(at, at + 32) : undefined;
+  };
 }
 
 /** Returns the newest closed era up to `from` whose leaves are neither in memory nor on the volume; -1 if none. */

@@ -91,9 +91,24 @@ export async function beginRun(disk: Disk, directory: string, first: number, ste
   let end = magic.length;
   let synced = end;
   let entries: Buffer[] = [];
+  /** The bytes from `appended` to `end`. Each append waits for a thread, which takes long on a busy machine. */
+  const unwritten: Uint8Array[] = [];
+  let appended = end;
+
+  async function append(): Promise<void> {
+    appended = end;
+    if (unwritten.length > 0) await blocks.append(unwritten.splice(0));
+  }
+
+  async function write(bytes: Uint8Array): Promise<void> {
+    unwritten.push(bytes);
+    end += bytes.length;
+    if (end - appended >= bytesPerAppend) await append();
+  }
 
   async function sync(): Promise<void> {
     if (entries.length === 0) return;
+    await append();
     await blocks.sync();
     await index.append(entries);
     await index.sync();
@@ -113,22 +128,14 @@ export async function beginRun(disk: Disk, directory: string, first: number, ste
     },
     async add(block, parts) {
       const rows: Uint8Array[] = [];
-      let chunks: Uint8Array[] = [];
-      let waiting = 0;
       for await (const { name, bytes } of parts) {
         rows.push(encodePart(name, end, bytes));
-        chunks.push(bytes);
-        end += bytes.length;
-        waiting += bytes.length;
-        if (waiting < bytesPerAppend) continue;
-        await blocks.append(chunks);
-        chunks = [];
-        waiting = 0;
+        await write(bytes);
       }
       const head = encodeHead(block, rows);
-      await blocks.append([...chunks, head]);
-      entries.push(encodeEntry(end, head, run.count + entries.length));
-      end += head.length;
+      const entry = encodeEntry(end, head, run.count + entries.length);
+      await write(head);
+      entries.push(entry);
       if (entries.length === entriesPerSync || end - synced >= bytesPerSync) await sync();
     },
     sync,

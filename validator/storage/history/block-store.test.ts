@@ -201,6 +201,23 @@ test("older blocks are added below, in any order of the two ends, and go on afte
   expect(await history.leaves(64)).toEqual(Uint8Array.of(7));
 });
 
+test("small blocks share their writes", async () => {
+  const disk = createSimDisk(createRandom(1));
+  const history = await openHistory(disk, "/h", { bytes: 1 << 20 });
+  const bytes = Uint8Array.of(1);
+  async function countOperations(heights: readonly number[]): Promise<number> {
+    const before = disk.operations;
+    for (const at of heights)
+      await history.add({ height: at, block: bytes, finalization: bytes, outcome: bytes }, (async function* () {})(), 1);
+    await history.flush(1);
+    return disk.operations - before;
+  }
+  await countOperations([1]);
+  const forOne = await countOperations([2]);
+  expect(await countOperations(Array.from({ length: 64 }, (_, at) => 3 + at))).toBe(forOne);
+  expect(await history.block(66)).toMatchObject({ height: 66 });
+});
+
 test("leaves outlive their blocks up to an eighth of the bound, and yield when the log needs the space", async () => {
   const disk = createSimDisk(createRandom(11));
   disk.capacity = 8 << 20;

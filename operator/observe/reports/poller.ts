@@ -82,7 +82,8 @@ export function createPoller(options: PollerOptions) {
     const { status, target } = pod.state;
     if (!known || !status) return;
     pod.polling = true;
-    pod.pollState = { ...pod.pollState, polledAt: clock.monotonic() };
+    const polledAt = clock.monotonic();
+    pod.pollState = { ...pod.pollState, polledAt };
     const wanted = followed;
     const then = followings;
     let result: ReportVerification | undefined;
@@ -98,7 +99,8 @@ export function createPoller(options: PollerOptions) {
     pod.polling = false;
     if (known.governance()?.governance !== governed) options.onGovernance(pod);
     if (pods.get(pod.state.target.identity) !== pod || !pod.state.status) return;
-    pod.pollState = afterReport(pod.pollState, status, result, then);
+    // A lost connection may have reset the state meanwhile, to that of a pod which was never asked.
+    pod.pollState = afterReport({ ...pod.pollState, polledAt }, status, result, then);
     if (result && storeReport(pod, result)) options.onReport(pod);
   }
 

@@ -208,7 +208,11 @@ test("small blocks share their writes", async () => {
   async function countOperations(heights: readonly number[]): Promise<number> {
     const before = disk.operations;
     for (const at of heights)
-      await history.add({ height: at, block: bytes, finalization: bytes, outcome: bytes }, (async function* () {})(), 1);
+      await history.add(
+        { height: at, block: bytes, finalization: bytes, outcome: bytes },
+        (async function* () {})(),
+        1,
+      );
     await history.flush(1);
     return disk.operations - before;
   }

@@ -33,8 +33,14 @@ const maxCachedBytes = 16 * 2 ** 20;
 /** An item's views take about this many bytes of the heap. */
 const bytesPerItem = 256;
 
+/** A small bundle takes twice its size, and is quickly read again. Thousands of them would take hours to fill the cache. */
+const minBundleBytes = 32 * 1024;
+
 const sizeOf = ({ signed, content, items }: MessageWithPayload): number =>
-  signed.bytes.buffer.byteLength + (content?.buffer.byteLength ?? 0) + bytesPerItem * items.length;
+  Math.max(
+    minBundleBytes,
+    signed.bytes.buffer.byteLength + (content?.buffer.byteLength ?? 0) + bytesPerItem * items.length,
+  );
 
 export function createMessageReader(store: Store, batches: BatchStore): MessageReader {
   const bundles = createCache<string, MessageWithPayload>(maxCachedBytes, sizeOf);

@@ -188,8 +188,11 @@ async function expectSameObjects(changed: string, fresh: string): Promise<void> 
 }
 
 async function expectNoTraceOf(first: Settings, drawn: Settings): Promise<void> {
-  // An archive cannot be removed, only its settings.
-  const archive = drawn.swarm["archive"] ?? (first.swarm["archive"] && { destination: { pvc: {} } });
+  // An archive cannot be removed, nor can the store of a zone that has a region. Their other settings can.
+  const former = first.swarm["archive"];
+  const { zones } = Object(former);
+  const kept = former && { destination: { pvc: {} }, ...(zones && { zones }) };
+  const archive = drawn.swarm["archive"] ? { ...(zones && { zones }), ...Object(drawn.swarm["archive"]) } : kept;
   const second = { ...drawn, swarm: { ...drawn.swarm, archive } };
   const changed = await createNamespace();
   const fresh = await createNamespace();

@@ -11,9 +11,8 @@ import { decodeFinalBlocks, encodeFinalBlocks } from "../../protocol/ledger/proo
 import type { Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import {
   genesisAnchor,
-  parseHandoverSet,
   passTrust,
-  trustedSetOf,
+  trustedSetAfter,
 } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { ArchiveDamageError, type BlobReader } from "./blobs.ts";
 import { type HeightSpan, type Place, readMissing, readPrivates, walkCatalog } from "./catalog.ts";
@@ -34,9 +33,6 @@ export interface OtherDestination {
 
 type Heights = Pick<HeightSpan, "first" | "last">;
 
-/** The handover must be verified. */
-const setOf = (handover: Handover) => trustedSetOf(parseHandoverSet(handover)!, handover.header);
-
 /**
  * Returns this archive's handovers, which are verified, with the genuine ones of the other archive. A faulty archiver
  * can leave old ones out or plant false ones, because readers with a recent anchor pass over them. `epoch`: that of the
@@ -52,7 +48,7 @@ export function adoptHandovers(
   const shared = differing < 0 ? own : own.slice(0, differing);
   // The two lists are mostly the same, and only what follows their common beginning has to be verified.
   const last = shared.at(-1);
-  const from = last ? setOf(last) : genesisAnchor(genesis, chainId, signatureChecks);
+  const from = last ? trustedSetAfter(last) : genesisAnchor(genesis, chainId, signatureChecks);
   const { trusted, followed } = passTrust(signatureChecks, from, theirs);
   // An archiver that has missed a change of keys has gone on from its anchor.
   const afterGap = anchor.config.epoch > trusted.config.epoch ? passTrust(anchor, anchor, theirs).followed : [];
@@ -78,7 +74,7 @@ export async function copyNextRange(
   const decoded = decodeRange(response.range);
   if (decoded.kind === "refused") throw new ArchiveDamageError(`with block ${state.height + 1}`, "cannot be copied");
   const range = decoded.value;
-  const trusted = setOf(newest);
+  const trusted = trustedSetAfter(newest);
   const handovers = adoptHandovers(state.handovers, other.handovers, newest.header.epoch, chain);
   // The other's range may begin earlier.
   const stored = decodeFinalBlocks(await other.blobs.bytes((await segmentAt(other, range.first)).range.finalBlocks));

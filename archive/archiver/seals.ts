@@ -6,8 +6,8 @@ import { decodeDirectory } from "../../protocol/ledger/proofs/proven-directory.t
 import type { Proof } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
 import {
   genesisAnchor,
-  parseHandoverSet,
   type TrustedSet,
+  trustedSetAfter,
   trustedSetOf,
 } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { sealKeysOf } from "../../protocol/ledger/state/chain-state.ts";
@@ -75,7 +75,7 @@ export async function archiveSeal(
   snapshot: ArchiveSnapshot,
 ): Promise<ArchiveHead["seal"]> {
   const { head, newest } = snapshot;
-  const current = trustedSetOf(parseHandoverSet(newest)!, newest.header);
+  const current = trustedSetAfter(newest);
   if (sealKeysOf(current.set).every((key) => key === "")) return head.seal;
   const tip = (await readLinks(snapshot, Number.POSITIVE_INFINITY)).at(-1);
   const start = tip ? trustedSetOf(tip.validators, tip.header) : firstSetOf(chain);

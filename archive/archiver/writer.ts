@@ -15,9 +15,8 @@ import { encodeHandover, type Handover, newestHandovers } from "../../protocol/l
 import { fingerprintOf } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import {
   genesisAnchor,
-  parseHandoverSet,
   selectHandoverPath,
-  trustedSetOf,
+  trustedSetAfter,
 } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { eraEndOf, indexInEra } from "../../protocol/ledger/trees/receipt-history-tree.ts";
 import type { ObjectStore } from "../stores/object-store.ts";
@@ -387,7 +386,7 @@ async function storeChainState(
 /** An epoch ends every few hours, mostly with the same members. Only the handovers that change keys or powers stay. */
 function thinHandovers({ genesis, chainId }: FollowedChain, handovers: readonly Handover[]): readonly Handover[] {
   const first = genesisAnchor(genesis, chainId, signatureChecks);
-  const keys = handovers.map((each) => fingerprintOf(trustedSetOf(parseHandoverSet(each)!, each.header).config));
+  const keys = handovers.map((each) => fingerprintOf(trustedSetAfter(each).config));
   const changes = handovers.filter((_, i) => keys[i] !== (keys[i - 1] ?? fingerprintOf(first.config)));
   // Of those too old for a proof only the trust path from genesis stays, because a rollout adds one for each seat.
   const recent = newestHandovers(changes);

@@ -51,7 +51,7 @@ export const addShard = (cluster: ClusterAccess, hub: string, name: string, opti
       const family = await steps.reader.family(hub, name);
       return family.kind === "failed" || family.shards[0] ? family : waiting(`the chain of ${name} (see swarm status)`);
     });
-    return found.kind === "failed" ? found : openLinks(steps, found.hub, found.shards);
+    return found.kind === "failed" ? found : linkShards(steps, found.hub, found.shards);
   });
 
 export function renewLinks(
@@ -68,7 +68,7 @@ export function renewLinks(
     if (family.kind === "failed") return family;
     const unknown = family.unknown.map((each) => `${each.name} was not renewed. ${each.reason}`);
     if (unknown.length + family.shards.length === 0) return failed(exitCodes.notFound, `${hub} has no links.`);
-    const opened = await openLinks(steps, family.hub, family.shards);
+    const opened = await linkShards(steps, family.hub, family.shards);
     return opened.kind === "failed" || unknown.length === 0
       ? opened
       : failed(exitCodes.unreachable, unknown.join("\n"));
@@ -129,7 +129,7 @@ async function ensureSwarm(steps: Steps, hub: string, name: string, file: string
 }
 
 /** Links those of the shards that may be linked now, and fails if that leaves any out. */
-async function openLinks(steps: Steps, hub: ChainView, shards: readonly ChainView[]): Promise<Outcome> {
+async function linkShards(steps: Steps, hub: ChainView, shards: readonly ChainView[]): Promise<Outcome> {
   const refusals = shards.flatMap((shard) => checkLineage(hub, shard) || []);
   if (refusals.length > 0) return failed(exitCodes.refused, refusals.join("\n"));
   if (awaitedAgain(hub).length === 0) return exchangeTrust(steps, hub, shards);

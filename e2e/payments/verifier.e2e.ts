@@ -16,9 +16,8 @@ import {
 } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
 import {
-  parseHandoverSet,
   type TrustedSet,
-  trustedSetOf,
+  trustedSetAfter,
 } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { bundle, delegating, message, testGenesis } from "../../protocol/ledger/testing/chain.ts";
@@ -161,7 +160,7 @@ test("follows handovers to a set without any key of genesis", () => {
     "too few trusted signers",
     "invalid signature",
   ]);
-  const anchorAt = (at: number) => trustedSetOf(parseHandoverSet(handovers[at]!)!, handovers[at]!.header);
+  const anchorAt = (at: number) => trustedSetAfter(handovers[at]!);
   expect(verify([proof, old], anchorAt(1))).toEqual(["valid", "valid"]);
   expect(verify([proof, old], anchorAt(8))).toEqual(["valid", "too few trusted signers"]);
 });

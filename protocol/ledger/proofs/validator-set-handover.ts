@@ -128,6 +128,10 @@ export function parseHandoverSet({ set }: Pick<Handover, "set">): ValidatorSet |
   return parseValidatorSet(parseCanonicalJson(set));
 }
 
+/** Returns the set to which a handover passes trust, as trusted at its block. The handover must be verified. */
+export const trustedSetAfter = (handover: Handover): TrustedSet =>
+  trustedSetOf(parseHandoverSet(handover)!, handover.header);
+
 /**
  * Selects few handovers that lead from a trusted set to the last one, because the verifier checks the signatures of
  * each. `known`: ascending by epoch, read only when needed. Returns undefined if they do not lead there.

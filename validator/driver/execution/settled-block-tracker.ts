@@ -271,7 +271,7 @@ function archiveStatusOf({ store, ledger, chain }: SettlementOptions): Validator
 
 const keyScratch = Buffer.alloc(64);
 
-/** One flat string with a character for each byte. Hexadecimal digits joined to a number take three times the heap. */
+/** One flat string with a character for each byte, because a cache keeps up to 100,000 of these keys for hours. */
 function keyOf(hash: Uint8Array, institution = 0): string {
   const start = keyScratch.writeUInt32LE(institution);
   keyScratch.set(hash, start);

@@ -3,9 +3,8 @@ import { expect } from "vitest";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { decodeProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import {
-  parseHandoverSet,
   type TrustAnchor,
-  trustedSetOf,
+  trustedSetAfter,
 } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import { seatRotation } from "./governance-transactions.ts";
 import { createSwarm, type SwarmOptions } from "./swarm.ts";
@@ -59,7 +58,7 @@ export async function startHistory(nodes: readonly number[], amount: number, opt
     /** Returns this history's newest set as an anchor, without verifying it. */
     async anchor(): Promise<TrustAnchor> {
       const proof = unwrap(decodeProof(await refresh()));
-      return { ...anchorOf(swarm), ...trustedSetOf(parseHandoverSet(proof)!, proof.header) };
+      return { ...anchorOf(swarm), ...trustedSetAfter(proof) };
     },
   };
 }

@@ -98,7 +98,7 @@ export function createPoller(options: PollerOptions) {
     }
     pod.polling = false;
     if (known.governance()?.governance !== governed) options.onGovernance(pod);
-    if (pods.get(pod.state.target.identity) !== pod || !pod.state.status) return;
+    if (pods.get(pod.state.target.identity) !== pod || !pod.state.status || lightClient() !== known) return;
     // A lost connection may have reset the state meanwhile, to that of a pod which was never asked.
     pod.pollState = afterReport({ ...pod.pollState, polledAt }, status, result, then);
     if (result && storeReport(pod, result)) options.onReport(pod);

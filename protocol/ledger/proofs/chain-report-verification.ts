@@ -175,12 +175,15 @@ export function buildGovernanceReceipt(source: GovernanceReceiptSource, index: n
   return out.finish();
 }
 
-/** Returns whether the receipt proves, under the header's root, the outcome of the transaction with this hash. */
-export function provesOutcome(
+/**
+ * Returns the time of the block in which the transaction with this hash had this outcome, ms since the Unix epoch;
+ * undefined unless the receipt proves that under the header's root.
+ */
+export function provenOutcomeTime(
   header: Header,
   { hash, granted }: Pick<GovernanceReceipt, "hash" | "granted">,
   receipt: Uint8Array,
-): boolean {
+): number | undefined {
   const input = createReader(receipt);
   const height = input.u64();
   const time = input.u64();
@@ -190,10 +193,11 @@ export function provesOutcome(
   const ids = input.bytes(32);
   const history = readHistory(input);
   const historyPath = input.bytes(componentPathLength);
-  if (input.failed || input.remaining > 0 || hash.length !== 32 || history.count !== header.rootHeight) return false;
+  if (input.failed || input.remaining > 0 || hash.length !== 32 || history.count !== header.rootHeight)
+    return undefined;
   const own = governanceLeaf({ hash, granted }, { height, time });
   const receiptsRoot = mixedRoot(rootFromPath(own, leaf, path), leaves);
-  if (!verifyMerklePath(receiptsRoot, leaves, own, leaf, path)) return false;
+  if (!verifyMerklePath(receiptsRoot, leaves, own, leaf, path)) return undefined;
   const historyRoot = historyRootOf(historyLeaf(receiptsRoot, ids), height - 1, history);
-  return historyRoot !== undefined && isUnderRoot(header, "history", historyRoot, historyPath);
+  return historyRoot !== undefined && isUnderRoot(header, "history", historyRoot, historyPath) ? time : undefined;
 }

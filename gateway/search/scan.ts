@@ -10,7 +10,7 @@ import { readHistory, readSettledHeight } from "../chain/block-history.ts";
 import { isDecisionId } from "../chain/decision-ids.ts";
 import { requestIn } from "../chain/funding-requests.ts";
 import type { FetchedMessage } from "../chain/message-fetcher.ts";
-import { fetchSettled, groupMessages } from "../chain/message-fetcher.ts";
+import { fetchSettled, groupMessages, MAX_GROUP_PAYMENTS } from "../chain/message-fetcher.ts";
 import { payloadSources } from "../chain/message-lookup.ts";
 import { HELD, NO_RECEIPT } from "../chain/message-outcome.ts";
 import { calendarIn } from "../chain/participant-directory.ts";
@@ -34,6 +34,8 @@ const STALLED_MS = 15_000;
 /** Blocks are read forwards, so the scan steps back by windows. They grow while they hold few messages. */
 const WINDOW = { blocks: 256, fewMessages: 500, maxMessages: 20_000 };
 const MAX_GROUP_BYTES = 8 << 20;
+/** The budget is checked between groups, and a busy source takes many seconds for the messages of a thousand blocks. */
+export const MAX_GROUP_BLOCKS = 64;
 
 /** Returns the newest settled height, once this gateway has it too; undefined if it cannot say. */
 export async function awaitNewestBlock(scope: SearchScope): Promise<number | undefined> {
@@ -66,7 +68,8 @@ export async function scanPayments(
       continue;
     }
     const places = window.blocks.flatMap((block) => placesIn(scope, block, filter)).reverse();
-    const groups = groupMessages(places.filter(({ outcome }) => !withCode || outcome.reasons.includes(withCode)));
+    const wanted = places.filter(({ outcome }) => !withCode || outcome.reasons.includes(withCode));
+    const groups = groupMessages(wanted, MAX_GROUP_PAYMENTS, MAX_GROUP_BLOCKS);
     let lowest = window.first;
     for (const [at, { group, payments }] of groups.entries()) {
       const fetched = await fetchPlaces(scope, group, signal);

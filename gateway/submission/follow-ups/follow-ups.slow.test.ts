@@ -13,7 +13,7 @@ import { acceptAndDrop, failWith } from "../../../testkit/virtual-time/lying-pro
 import { recordBytes } from "../../../validator/driver/queries/pending-queries.ts";
 import { requestIdOf } from "../../chain/pending-lookup.ts";
 import { uuidToBytes } from "../../iso20022/uetr.ts";
-import { SCAN_BUDGET } from "../../search/scan.ts";
+import { MAX_GROUP_BLOCKS, SCAN_BUDGET } from "../../search/scan.ts";
 import { BANKS } from "../../testing/directory-fixture.ts";
 import {
   type Envelope,
@@ -145,6 +145,17 @@ describe("a return", () => {
       while (answers.at(-1) === "503" && answers.length < 10) answers.push(await send(payee, document));
       expect([...new Set(answers)]).toEqual(["503", outcome]);
     }
+  });
+
+  test("keeps what it has read of many small blocks when an attempt's time is up", async () => {
+    await begin();
+    for (let file = 2; file <= 2 + MAX_GROUP_BLOCKS; file++)
+      await pay([{ uetr: uetrAt(file), transactionId: `LATER-${file}`, amount: "0.01" }], `LATER-${file}`);
+    const { ms } = SCAN_BUDGET;
+    onTestFinished(() => void (SCAN_BUDGET.ms = ms));
+    SCAN_BUDGET.ms = 0;
+    const document = writeReturn({ endToEndId: "E-1", amount: "600.00" }, { time: now });
+    expect([await send(payee, document), await send(payee, document)]).toEqual(["503", "ACSC"]);
   });
 
   test("is judged and reported anew when another gateway takes its number", async () => {

@@ -33,7 +33,7 @@ const maxCachedBytes = 16 * 2 ** 20;
 /** An item's views take about this many bytes of the heap. */
 const bytesPerItem = 256;
 
-/** A small bundle takes twice its size, and is quickly read again. Thousands of them would take hours to fill the cache. */
+/** Each bundle counts as at least this size, so that only a few hundred small ones stay. They are quickly read again. */
 const minBundleBytes = 32 * 1024;
 
 const sizeOf = ({ signed, content, items }: MessageWithPayload): number =>

@@ -10,12 +10,30 @@ import { certificates, secrets } from "../../../operator/kube/kinds.ts";
 import { startListWatch } from "../../../operator/kube/list-watch.ts";
 import { createMetrics } from "../../../operator/kube/metrics.ts";
 import { createWriter } from "../../../operator/kube/writer.ts";
+import type { BankPolicies } from "../../../operator/observe/reports/bank-policies.ts";
 import { createModelValidators, modelKey } from "../../../operator/testing/model-validators.ts";
+import type { Genesis } from "../../../protocol/ledger/state/genesis.ts";
+import { hasCallers } from "../../../protocol/ledger/state/institutions/access.ts";
+import { controlsOf, type SomeControls } from "../../../protocol/ledger/state/institutions/controls.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import type { Suite } from "../api-clients-fixture.ts";
 
+/** The controls that banks have set since the genesis of every chain, by BIC. */
+export type Orders = Readonly<Record<string, SomeControls>>;
+
+/** Returns what validators report of the banks, once these orders are in force. */
+function policiesOf(genesis: Uint8Array, orders: Orders): BankPolicies {
+  const { institutions }: Genesis = JSON.parse(Buffer.from(genesis).toString("utf8"));
+  return new Map(
+    institutions.map(({ bic, access, controls: first }) => {
+      const controls = controlsOf({ controls: { ...first, ...orders[bic] } });
+      return [bic, { controls, announced: [], lacksAccess: !hasCallers(access) }];
+    }),
+  );
+}
+
 /** Its Lease and its authority are in the first namespace. */
-export function startModelledOperator(client: ApiClient, namespaces: readonly string[]) {
+export function startModelledOperator(client: ApiClient, namespaces: readonly string[], orders: Orders = {}) {
   const stop = new AbortController();
   const { signal } = stop;
   const namespace = namespaces[0]!;
@@ -28,6 +46,7 @@ export function startModelledOperator(client: ApiClient, namespaces: readonly st
     },
   };
   const validators = createModelValidators((id) => operator.enqueue(id));
+  const policies = new Map<string, BankPolicies>();
   const reconciles = new Map<string, number>();
   const countOf = (id: string) => reconciles.get(id) ?? 0;
   const operator = startOperator({
@@ -48,6 +67,11 @@ export function startModelledOperator(client: ApiClient, namespaces: readonly st
         reconciles.set(id, countOf(id) + 1);
         validators.follow(id, swarm);
       },
+      provideGenesis(id, identity, genesis) {
+        policies.set(id, policiesOf(genesis, orders));
+        return validators.provideGenesis(id, identity, genesis);
+      },
+      policies: (id) => policies.get(id),
     },
     keys: {
       operator: async () => ({ kind: "ok", key: modelKey }),

@@ -1,5 +1,7 @@
 /** Random values of the settings that a running swarm may change. Any field may be left out. */
 import * as fc from "fast-check";
+import { frankfurt } from "../../../testkit/swarm/manifests.ts";
+import type { Orders } from "./modelled-operator.ts";
 
 type Fields = Readonly<Record<string, fc.Arbitrary<unknown>>>;
 
@@ -10,6 +12,10 @@ const bucket = (name: string) => ({
   region: "eu-west-1",
   credentialsSecret: `${name}-credentials`,
 });
+
+const webhook = { url: "https://bank.example/hook" };
+/** The operator holds back a bank's settings until its controls permit them. These permit all that are drawn. */
+export const permittingOrders: Orders = { [frankfurt]: { webhooks: [webhook.url] } };
 
 /** `isFull`: no field is left out. */
 export function randomSettings(isFull: boolean) {
@@ -63,7 +69,7 @@ export function randomSettings(isFull: boolean) {
       podTemplate,
       netting: oneOf({}),
       tls: oneOf({ secretName: "server" }, { secretName: "other" }),
-      institutions: oneOf([{ bic: "QSWADEFFXXX", webhook: { url: "https://bank.example/hook" } }]),
+      institutions: oneOf([{ bic: frankfurt, webhook }]),
     }),
     archive: merged(
       fc.constant({ destination: { pvc: {} } }),

@@ -37,7 +37,7 @@ import { deriveManifest, readManifest } from "../../../testkit/swarm/manifests.t
 import { eventually } from "../../../testkit/wait.ts";
 import { createSuite, kubernetesUnderTest } from "../api-clients-fixture.ts";
 import { startModelIssuer, startModelledOperator } from "./modelled-operator.ts";
-import { randomSettings, type Settings } from "./random-settings.ts";
+import { permittingOrders, randomSettings, type Settings } from "./random-settings.ts";
 
 const name = "quickstart";
 const timeoutMs = 30_000;
@@ -196,7 +196,7 @@ async function expectNoTraceOf(first: Settings, drawn: Settings): Promise<void> 
   const second = { ...drawn, swarm: { ...drawn.swarm, archive } };
   const changed = await createNamespace();
   const fresh = await createNamespace();
-  await using operator = startModelledOperator(suite.api, [changed, fresh]);
+  await using operator = startModelledOperator(suite.api, [changed, fresh], permittingOrders);
   await Promise.all([reconcile(changed, first).then(() => reconcile(changed, second)), reconcile(fresh, second)]);
   await eventually(() => expectSameObjects(changed, fresh), timeoutMs);
   await eventually(async () => expect(await operator.writesOfReconcile(`${changed}/${name}`)).toEqual([]), timeoutMs);

@@ -39,12 +39,10 @@ export function randomSettings(isFull: boolean) {
     topologySpreadConstraints: oneOf([{ topologyKey: "rack" }]),
     priorityClassName: oneOf("settlement"),
   });
-  const accountOrSidecar = oneOf<object>(
-    { serviceAccountName: "settlement" },
-    { volumes: [{ name: "spool", emptyDir: {} }], sidecars: [{ name: "agent", image: "agent:1" }] },
-    ...(isFull ? [] : [{}]),
-  );
-  const anyPodTemplate = merged(podTemplate, accountOrSidecar);
+  const sidecar = { volumes: [{ name: "spool", emptyDir: {} }], sidecars: [{ name: "agent", image: "agent:1" }] };
+  // The operator refuses an extension that names an account of the swarm, so each component has its own.
+  const podTemplateOf = (serviceAccountName: string) =>
+    merged(podTemplate, oneOf<object>({ serviceAccountName }, sidecar, ...(isFull ? [] : [{}])));
 
   const outside = { annotations: texts, externalTrafficPolicy: oneOf("Local", "Cluster") };
   // A load balancer cannot change its class, which a scenario of its own covers.
@@ -76,7 +74,7 @@ export function randomSettings(isFull: boolean) {
       some({
         intervalSeconds: oneOf(10),
         zones: oneOf([{ name: "CH", destination: { pvc: {} } }]),
-        podTemplate: anyPodTemplate,
+        podTemplate: podTemplateOf("archiver"),
       }),
     ),
     checkpoints: oneOf({ everyBlocks: 1_000_000, destination: { objectStore: "checkpoints" } }),
@@ -96,8 +94,8 @@ export function randomSettings(isFull: boolean) {
   }).map((spec): Readonly<Record<string, unknown>> => ({ ...spec, objectStores: [bucket("checkpoints")] }));
   return fc.record({
     swarm,
-    exporter: some({ podTemplate: anyPodTemplate }),
-    agent: some({ podTemplate: anyPodTemplate, serviceType: oneOf("LoadBalancer"), serviceAnnotations: texts }),
+    exporter: some({ podTemplate: podTemplateOf("exporter") }),
+    agent: some({ podTemplate: podTemplateOf("agent"), serviceType: oneOf("LoadBalancer"), serviceAnnotations: texts }),
   });
 }
 

@@ -15,7 +15,7 @@ const bucket = (name: string) => ({
 
 const webhook = { url: "https://bank.example/hook" };
 /** The operator holds back a bank's settings until its controls permit them. These permit all that are drawn. */
-export const permittingOrders: Orders = { [frankfurt]: { webhooks: [webhook.url] } };
+export const permittingOrders: Orders = { [frankfurt]: { zones: [null, "EU"], webhooks: [webhook.url] } };
 
 /** `isFull`: no field is left out. */
 export function randomSettings(isFull: boolean) {
@@ -53,6 +53,9 @@ export function randomSettings(isFull: boolean) {
   const nodePort = merged(fc.constant({ type: "NodePort" }), some(outside));
   const service = isFull ? loadBalancer : fc.oneof(loadBalancer, nodePort, some({ annotations: texts }));
 
+  // No store is listed for this zone, so its archiver comes and goes with the bank's entry.
+  const bank = merged(fc.constant({ bic: frankfurt }), some({ zone: oneOf("EU"), webhook: oneOf(webhook) }));
+
   const swarm = some({
     inheritedMetadata: some(metadata),
     exposure: merged(service, some({ announce: oneOf([{ seat: "quickstart-eu-west-0", host: "seat.example.org" }]) })),
@@ -67,7 +70,7 @@ export function randomSettings(isFull: boolean) {
       podTemplate,
       netting: oneOf({}),
       tls: oneOf({ secretName: "server" }, { secretName: "other" }),
-      institutions: oneOf([{ bic: frankfurt, webhook }]),
+      institutions: bank.map((entry) => [entry]),
     }),
     archive: merged(
       fc.constant({ destination: { pvc: {} } }),

@@ -75,7 +75,7 @@ function swarmWith(settings: Settings["swarm"]) {
   const withKey = (each: object, i = 9) => ({ ...each, key: `${i}a`.repeat(32) });
   const base = deriveManifest(name, {
     genesis: { institutions: genesis.institutions.map(withKey), delegate: withKey(genesis.delegate) },
-    // No bank is in the second zone, so it has an archiver only while the spec lists it.
+    // The settings may list a store for one zone, and move a bank to the other.
     regions: regions.map((region: object) => ("zones" in region ? { ...region, zones: ["CH", "EU"] } : region)),
     rollout: { strategy: "Rolling" },
     archive: null,
@@ -187,13 +187,16 @@ async function expectSameObjects(changed: string, fresh: string): Promise<void> 
   expect(Object.fromEntries(Object.entries(found).filter(([title]) => !mayRemain(title)))).toEqual(wanted);
 }
 
+/** An archive cannot be removed, nor can the store of a zone that has a region. Their other settings can. */
+function withStoresOf(first: Settings, drawn: Settings): Settings {
+  if (!first.swarm["archive"]) return drawn;
+  const { destination, zones } = Object(first.swarm["archive"]);
+  const archive = { destination, zones, ...Object(drawn.swarm["archive"]) };
+  return { ...drawn, swarm: { ...drawn.swarm, archive } };
+}
+
 async function expectNoTraceOf(first: Settings, drawn: Settings): Promise<void> {
-  // An archive cannot be removed, nor can the store of a zone that has a region. Their other settings can.
-  const former = first.swarm["archive"];
-  const { zones } = Object(former);
-  const kept = former && { destination: { pvc: {} }, ...(zones && { zones }) };
-  const archive = drawn.swarm["archive"] ? { ...(zones && { zones }), ...Object(drawn.swarm["archive"]) } : kept;
-  const second = { ...drawn, swarm: { ...drawn.swarm, archive } };
+  const second = withStoresOf(first, drawn);
   const changed = await createNamespace();
   const fresh = await createNamespace();
   await using operator = startModelledOperator(suite.api, [changed, fresh], permittingOrders);

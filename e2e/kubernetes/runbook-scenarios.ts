@@ -8,7 +8,7 @@ import { connect } from "node:tls";
 import { bodyOf } from "../../operator/contract/api-server-fixture.ts";
 import { pods } from "../../operator/kube/kinds.ts";
 import { arrayAt, pathOf, readObject } from "../../operator/kube/object-types-and-accessors.ts";
-import { gatewayName } from "../../operator/objects/names.ts";
+import { gatewayName, startupAnnotation } from "../../operator/objects/names.ts";
 import { portAddress } from "../../operator/objects/pod.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
 import { pollUntil } from "./api-clients-fixture.ts";
@@ -49,12 +49,14 @@ export async function testGovernance({ suite, bank, gateways }: ScenarioContext)
   // The guide makes a delegate's key, and never replaces the one that this swarm began with.
   const { directory } = terminalOf(suite);
   renameSync(join(directory, "institutions/delegate.hex"), join(directory, "first-delegate.hex"));
-  await runDocCommands("operations/governance.md", terminalOf(suite));
   const set = ["-n", namespace, `deployment/${gateway}`];
-  const served = ["get", ...set, "-o", "jsonpath={.spec.template.metadata.annotations}"];
-  await pollUntil("the gateways are to serve the new bank", recoveryTimeoutMs, async () =>
-    (await suite.kubectl(served)).includes("institutions"),
-  );
+  const annotations = ["get", ...set, "-o", "jsonpath={.spec.template.metadata.annotations}"];
+  const readDigest = async () => JSON.parse(await suite.kubectl(annotations))[startupAnnotation];
+  const before = await readDigest();
+  await runDocCommands("operations/governance.md", terminalOf(suite));
+  // The new bank is the guide's only change for which gateways are replaced.
+  const isChanged = async () => (await readDigest()) !== before;
+  await pollUntil("the gateways are to serve the new bank", recoveryTimeoutMs, isChanged);
   await suite.kubectl(["rollout", "status", ...set, "--timeout=5m"]);
   // That does not wait for the last old gateway, which would refuse the new bank.
   const ending = [

@@ -71,7 +71,7 @@ export async function testFirstArchivedPayment({ suite, bank: { network } }: Sce
   const provided = (await listSecrets()).filter((name) => !generated.includes(name));
   expect(provided).toEqual(["gateway-server", `${swarm}-institutions`, `${swarm}-operator`].map((n) => `secret/${n}`));
   const commands = listCommands().length;
-  expect(commands).toBe(19);
+  expect(commands).toBe(18);
   return `${commands} commands and ${provided.length} Secrets; the operator made ${generated.length} more; ${network.proxy.tunnels.length} tunnels`;
 }
 

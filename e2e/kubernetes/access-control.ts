@@ -200,7 +200,7 @@ export async function testSecretAccess({ suite }: ScenarioContext): Promise<stri
 
 /**
  * Denies the swarm's namespace every connection that docs/operations/operator.md does not allow. Additional policies
- * let this host call validators and receive traces, and allow all egress from pods outside the swarm.
+ * let this host call validators, scrape metrics and receive traces, and allow all egress from pods outside the swarm.
  */
 export async function applyDefaultDeny(suite: Suite, host: string): Promise<void> {
   await runDocCommands("operations/operator.md#network-access", terminalOf(suite));
@@ -210,7 +210,7 @@ export async function applyDefaultDeny(suite: Suite, host: string): Promise<void
     machine: {
       podSelector: { matchLabels: { "app.kubernetes.io/name": "validator-swarm" } },
       policyTypes: ["Ingress", "Egress"],
-      ingress: [{ from: [machine], ports: [{ port: "rpc", protocol: "TCP" }] }],
+      ingress: [{ from: [machine], ports: ["rpc", "metrics"].map((port) => ({ port, protocol: "TCP" })) }],
       egress: [{ to: [machine], ports: [{ port: 4318, protocol: "TCP" }] }],
     },
     strangers: {

@@ -13,7 +13,7 @@ import { releaseOf } from "../../../operator/objects/image-release.ts";
 import { roleLabel, seatLabel } from "../../../operator/objects/names.ts";
 import { startRealControlPlane } from "../../../testkit/control-plane/devnet-node.ts";
 import { scenario, step, useCleanup, useLogDirectory } from "../../../testkit/scenario.ts";
-import { deriveManifest } from "../../../testkit/swarm/manifests.ts";
+import { readManifest } from "../../../testkit/swarm/manifests.ts";
 import { findCondition } from "../../../testkit/swarm/status.ts";
 import { eventually } from "../../../testkit/wait.ts";
 import { prepareOperators } from "../api/operated-swarm.ts";
@@ -82,7 +82,9 @@ const started = step("a new swarm has one Event", async () => {
   node.startOperator();
   const audit = { auditorKey: (await trailPublicKey(new Uint8Array(32))).trim() };
   const rollout = { strategy: "BlueGreen", shadow: { minBlocks: 5, minPayments: 0 } };
-  await suite.kubectl(["create", "-f", "-"], JSON.stringify(deriveManifest("trial", { audit, rollout })));
+  // A derived manifest would have a further line for each bank, which no user's description has.
+  const trial = readManifest("trial");
+  await suite.kubectl(["create", "-f", "-"], JSON.stringify({ ...trial, spec: { ...trial.spec, audit, rollout } }));
   await watcher.waitFor("four seats vote", patienceMs, runsAlone(sourcesImage));
   readiness.length = 0;
   expect(await describedEvents()).toEqual(["ChainFounded"]);

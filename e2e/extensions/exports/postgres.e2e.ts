@@ -5,7 +5,7 @@ import { beforeAll, expect } from "vitest";
 import { contentOf } from "../../../gateway/iso20022/statement/writer.ts";
 import { uuidFromBytes } from "../../../gateway/iso20022/uetr.ts";
 import { newId, writeReturn } from "../../../gateway/testing/follow-up-documents.ts";
-import { writeFile } from "../../../gateway/testing/pacs008-fixtures.ts";
+import { writeInstant } from "../../../gateway/testing/instant-fixtures.ts";
 import { utcDayOf } from "../../../lib/utc-day.ts";
 import { secrets, swarmExports } from "../../../operator/kube/kinds.ts";
 import { scenario, step, useCleanup, useSwarm } from "../../../testkit/scenario.ts";
@@ -13,9 +13,11 @@ import { type PostgresServer, startPostgres } from "../../../testkit/servers/pos
 import { readExtension } from "../../../testkit/swarm/extensions.ts";
 import { frankfurt, manifestPath, stockholm } from "../../../testkit/swarm/manifests.ts";
 import type { Swarm } from "../../../testkit/swarm/swarm.ts";
+import { threeBanks } from "../../../testkit/swarm/three-banks.ts";
 import { eventually } from "../../../testkit/wait.ts";
 
-const shared = useSwarm("quickstart", { archive: { intervalSeconds: 1 } });
+// These accounts take an instant payment without a confirmation, unlike those of the quickstart.
+const shared = useSwarm("quickstart", { genesis: threeBanks().genesis, archive: { intervalSeconds: 1 } });
 const defer = useCleanup();
 let swarm: Swarm;
 let postgres: PostgresServer;
@@ -89,7 +91,8 @@ scenario("the journal joins statement and feeds, for a payment that names anothe
   await exporting();
   const [payer, payee] = [swarm.bank(frankfurt), swarm.bank(stockholm)];
   const payment = { uetr: randomUUID(), amount: "777.00", date: dateElsewhere() };
-  const file = writeFile({ messageId: newId(), creationTime: new Date().toISOString(), payments: [payment] });
+  // Only an instant payment settles at once with such a date, whatever the hour.
+  const file = writeInstant({ messageId: newId(), payments: [payment] });
   expect((await payer.post(file, "?wait=30")).body).toContain("ACSC");
   expect((await payee.post(writeReturn({ uetr: payment.uetr, amount: "7.00" }), "?wait=30")).body).toContain("ACSC");
 

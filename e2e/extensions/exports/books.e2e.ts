@@ -99,7 +99,8 @@ async function caughtUp(exporters = sinks.flatMap((sink) => sink.exporters)): Pr
 async function postgresBooks(schema: string) {
   const [counts] = await postgres.query(`select count(*) filter (where not reversal)::int as bookings,
     count(*) filter (where reversal)::int as reversals,
-    (count(uetr) - count(distinct uetr) - count(uetr) filter (where reversal))::int as duplicates from ${schema}.bookings`);
+    (count(payment_id) - count(distinct payment_id) - count(payment_id) filter (where reversal))::int as duplicates
+    from ${schema}.journal`);
   const changes = `select bic, net from ${schema}.daily_totals
     union all select bic, credit from ${schema}.account_statement where height = 0`;
   const sums = await postgres.query(`select bic, (100 * sum(net))::bigint as cents, sum(net) = balance as agrees

@@ -240,7 +240,9 @@ scenario(
       expect(text.match(/Zorvat|Quill?onek|Tundrakova|Mustermann|CASE-|"score"|0\.878571/gi)).toBeNull();
     expect(logs).toContain('"principal":"officer-7"');
     const otherLogs = logs.replace(/^.*"event":"security".*$/gm, "");
-    for (const text of [metrics, otherLogs]) expect(text).not.toContain("officer-");
+    // The expiry of a certificate is reported under the name of everybody who has called, whatever they did.
+    const otherMetrics = metrics.replace(/^deadline_timestamp_seconds\{kind="bank-person",.*$/gm, "");
+    for (const text of [otherMetrics, otherLogs]) expect(text).not.toContain("officer-");
     // Access is public, but who decided is not: the chain names the officer who did as often as the one who did not.
     const mentions = (name: string) => blocks.toString("latin1").split(name).length - 1;
     expect(mentions("officer-7")).toBe(mentions("officer-9"));

@@ -228,7 +228,7 @@ scenario(
   async () => {
     await retried();
     const metrics = (await Promise.all(swarm.pods().map((pod) => pod.metrics()))).join();
-    const logs = [...swarm.logs().values()].join();
+    const logs = [...swarm.logs().values()].flat().join("\n");
     const blocks = Buffer.from((await swarm.validator(0).settlement.getBlockRange({ fromHeight: 1n })).range);
     const isInBlock = (uetr: string) => blocks.includes(uetr.replaceAll("-", ""), 0, "hex");
     // The refused payment has a record too, which makes its refusal final.

@@ -108,9 +108,15 @@ async function touch(path: string): Promise<void> {
 const byDescriptor = {
   open: promisify(fs.open),
   stat: promisify(fs.fstat),
-  read: promisify(fs.read),
   close: promisify(fs.close),
 };
+
+/** It looks `fs.read` up at each call, because chaos experiments replace that function in a running process. */
+function readSome(file: number, into: Uint8Array, at: number, position: number): Promise<number> {
+  return new Promise((resolve, reject) => {
+    fs.read(file, into, at, into.length - at, position, (error, got) => (error ? reject(error) : resolve(got)));
+  });
+}
 
 /** Up to this many bytes are allocated without asking for the file's size. */
 const smallReadBytes = 16 << 10;
@@ -120,7 +126,7 @@ async function readUpTo(file: number, maxBytes: number, offset: number): Promise
   const into = new Uint8Array(Math.max(0, Math.min(left, maxBytes)));
   let done = 0;
   while (done < into.length) {
-    const { bytesRead } = await byDescriptor.read(file, into, done, into.length - done, offset + done);
+    const bytesRead = await readSome(file, into, done, offset + done);
     if (bytesRead === 0) break;
     done += bytesRead;
   }

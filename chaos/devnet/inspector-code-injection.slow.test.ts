@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
+import { runProcess } from "../../lib/testing/run-process.ts";
 import { temporaryFolder } from "../../lib/testing/temporary-folder.ts";
 import { shiftDate } from "./clock-faults.ts";
 import { breakVolume } from "./disk-faults.ts";
@@ -52,6 +53,21 @@ test("injects and removes clock and disk faults in a running process", async () 
     child.kill("SIGKILL");
     await once(child, "exit");
   }
+});
+
+test("a broken volume fails the reads of an archive's store that is open already", async () => {
+  const reader = `
+    import { openDirectoryStore } from "./archive/stores/directory-store.ts";
+    import { breakVolume } from "./chaos/devnet/disk-faults.ts";
+    const store = openDirectoryStore(process.argv[1]);
+    await store.put("key", Buffer.from("content"));
+    breakVolume({ directory: process.argv[1], methods: ["read"], errno: 5, code: "EIO", chances: 1, ms: 60_000 });
+    for (const { reason } of await Promise.allSettled([store.get("key", 8), store.getPart("key", 1, 2)]))
+      console.log(reason?.message);
+  `;
+  const args = ["--input-type=module", "-e", reader, temporaryFolder()];
+  const { stdout, stderr } = await runProcess(process.execPath, args, { cwd: join(import.meta.dirname, "../..") });
+  expect(stdout, stderr).toBe("the directory: EIO\n".repeat(2));
 });
 
 test("an exception in the target process reaches the caller", async () => {

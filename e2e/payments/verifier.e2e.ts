@@ -117,6 +117,12 @@ test("accepts payments of a file and of a bundle, in an open and in a closed era
   expect(verify(proofs)).toEqual(Array(19).fill("valid"));
 });
 
+test("reads the currency of a payment that is urgent, and to be paid only if covered", () => {
+  const { chain, verify, pay } = startChain();
+  const proof = pay(message(chain, "urgent", [{ id: 3, priority: "URGT", ifCovered: true }]));
+  expect(verify([proof])).toEqual(["valid"]);
+});
+
 test("accepts the resolution that settled a hold, and never the hold, a decision or a rejection", () => {
   const { chain, settled, others } = createDecidedChain();
   const forged = others.map((proof) => ({ ...proof, codes: new Uint8Array(32) }));

@@ -50,7 +50,9 @@ func readReceipt(r *reader) (paid payment, record, blockLeaf []byte) {
 	same(receiptsRoot, r.take(32), "the message is not in the block")
 
 	paid = payment{UETR: hex.EncodeToString(record[:16]), Height: height, Time: blockTime}
-	paid.Amount, paid.Currency = uintAt(record, 24, 7), uintAt(record, 32, 2)
+	paid.Amount = uintAt(record, 24, 7)
+	// The bits above the currency hold the priority and a flag.
+	paid.Currency = uintAt(record, 32, 2) & 0x3ff
 	return paid, record, hash(receiptsRoot, r.take(32))
 }
 

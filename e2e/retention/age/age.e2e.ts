@@ -281,7 +281,7 @@ check("no validator has the first payment any more", async () => {
     if (isLong)
       expect(await fetchProof([validator], first.uetr, { from: frankfurt })).toMatchObject({
         kind: "none",
-        isPruned: true,
+        mayBeElsewhere: true,
       });
     const stream = validator.watchSettlements({ fromHeight: BigInt(height), institution: 0 });
     await expect(stream[Symbol.asyncIterator]().next()).rejects.toMatchObject({ code: Code.OutOfRange });

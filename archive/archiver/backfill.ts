@@ -9,11 +9,7 @@ import { rangeLeaves } from "../../protocol/ledger/proofs/block-range.ts";
 import { decodeRange } from "../../protocol/ledger/proofs/block-range-codec.ts";
 import { decodeFinalBlocks, encodeFinalBlocks } from "../../protocol/ledger/proofs/final-blocks.ts";
 import type { Handover } from "../../protocol/ledger/proofs/settlement-proof-codec.ts";
-import {
-  genesisAnchor,
-  passTrust,
-  trustedSetAfter,
-} from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { genesisAnchor, passTrust, trustedSetAfter } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { ArchiveDamageError, type BlobReader } from "./blobs.ts";
 import { type HeightSpan, type Place, readMissing, readPrivates, walkCatalog } from "./catalog.ts";
 import type { ArchiveHead, Heads } from "./head.ts";

@@ -15,10 +15,7 @@ import {
   verifyProof,
 } from "../../protocol/ledger/proofs/settlement-proof.ts";
 import { encodeAnchor } from "../../protocol/ledger/proofs/trust-anchor.ts";
-import {
-  type TrustedSet,
-  trustedSetAfter,
-} from "../../protocol/ledger/proofs/validator-set-handover.ts";
+import { type TrustedSet, trustedSetAfter } from "../../protocol/ledger/proofs/validator-set-handover.ts";
 import { dayMs } from "../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { bundle, delegating, message, testGenesis } from "../../protocol/ledger/testing/chain.ts";
 import { createDecidedChain } from "../../protocol/ledger/testing/pending-samples.ts";

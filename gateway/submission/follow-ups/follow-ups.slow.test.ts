@@ -152,7 +152,9 @@ describe("a return", () => {
     for (let file = 2; file <= 2 + MAX_GROUP_BLOCKS; file++)
       await pay([{ uetr: uetrAt(file), transactionId: `LATER-${file}`, amount: "0.01" }], `LATER-${file}`);
     const { ms } = SCAN_BUDGET;
-    onTestFinished(() => void (SCAN_BUDGET.ms = ms));
+    onTestFinished(() => {
+      SCAN_BUDGET.ms = ms;
+    });
     SCAN_BUDGET.ms = 0;
     const document = writeReturn({ endToEndId: "E-1", amount: "600.00" }, { time: now });
     expect([await send(payee, document), await send(payee, document)]).toEqual(["503", "ACSC"]);

@@ -2,10 +2,7 @@
 import { expect } from "vitest";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
 import { decodeProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
-import {
-  type TrustAnchor,
-  trustedSetAfter,
-} from "../../../protocol/ledger/proofs/validator-set-handover.ts";
+import { type TrustAnchor, trustedSetAfter } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import { seatRotation } from "./governance-transactions.ts";
 import { createSwarm, type SwarmOptions } from "./swarm.ts";
 import { allMembers, awaitResult, submitUntilAccepted } from "./swarm-helpers.ts";

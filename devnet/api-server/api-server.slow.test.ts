@@ -1,4 +1,4 @@
-/** Tests what survives a crash of the API server, and what happens to objects whose owners are gone. */
+/** Tests what the API server keeps, also through a crash, and what happens to objects whose owners are gone. */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as fc from "fast-check";
@@ -15,6 +15,7 @@ import {
   pathOf,
   textAt,
 } from "../../operator/kube/object-types-and-accessors.ts";
+import { createManualTime } from "../../operator/kube/testing/manual-clock.ts";
 import { type ApiServer, createApiServer } from "./api-server.ts";
 
 const root = sharedFolder();
@@ -57,6 +58,24 @@ function bodyOf(answer: ApiResponse): JsonRecord {
 async function dumpObjects(server: ApiServer): Promise<string> {
   return JSON.stringify(arrayAt(bodyOf(await send(server.client("test"), "GET", configMaps)), "items"));
 }
+
+test("a change is kept for watches for five minutes, however few there are", async () => {
+  const time = createManualTime();
+  const opened = await createApiServer({ clock: time.clock() });
+  if (opened.kind === "failed") throw new Error(opened.message);
+  const { server } = opened;
+  const keptAfter = (minutes: number) => {
+    time.advance(minutes * 60_000);
+    return server.stats().historyBytes;
+  };
+  bodyOf(await apply(server.client("test"), "a", {}));
+  const first = keptAfter(0);
+  expect(keptAfter(5)).toBe(first);
+  bodyOf(await apply(server.client("test"), "b", {}));
+  const both = keptAfter(0);
+  expect([keptAfter(1), keptAfter(5)]).toEqual([both - first, 0]);
+  await server.close();
+});
 
 const operation = fc.record({
   act: fc.constantFrom("apply", "apply", "apply", "delete", "finalize", "release"),

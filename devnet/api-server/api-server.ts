@@ -63,6 +63,8 @@ export interface ApiServerStats {
 }
 
 const sweepIntervalMs = 60_000;
+/** A change is kept for at least so many sweeps: five minutes, as by kube-apiserver's `--etcd-compaction-interval`. */
+const historySweeps = 5;
 /** Maximum number of changes, and bytes of their JSON, kept for watches and pagination. */
 const historyLimits = { historyChanges: 10_000, historyBytes: 32 << 20 };
 const requestLimits = { bookmarkMs: 30_000, maxObjectBytes: 1_536 << 10, maxBytes: 512 << 20 };
@@ -114,8 +116,10 @@ export async function createApiServer(options: ApiServerOptions): Promise<Opened
   });
 
   let cancelSweep = clock.after(sweepIntervalMs, sweep);
-  /** Deletes objects that are older than their kind's lifetime. */
+  const sweptVersions: number[] = [];
+  /** Drops old changes, and deletes objects that are older than their kind's lifetime. */
   function sweep(): void {
+    if (sweptVersions.push(store.published()) > historySweeps) store.compact(sweptVersions.shift());
     for (const resource of resources.values()) {
       const { lifetimeMs } = resource;
       if (lifetimeMs === undefined) continue;

@@ -61,8 +61,8 @@ export interface Store {
   readonly onPublished: (listener: () => void) => () => void;
   /** Called for each change at once, before it is durable. */
   readonly onChange: (listener: (change: Change) => void) => () => void;
-  /** Drops the change history. */
-  readonly compact: () => void;
+  /** Drops the change history up to a published version, by default the newest. */
+  readonly compact: (upTo?: number) => void;
   readonly close: () => Promise<void>;
 }
 
@@ -223,13 +223,13 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     publications.emit();
   }
 
-  /** Drops old changes beyond the limits, if they are published. */
-  function trim(): void {
+  /** Drops the changes up to a version and those beyond the limits, if they are published. */
+  function trim(upTo = 0): void {
     let drop = 0;
     while (
       history.length > drop &&
       history[drop]!.version <= published &&
-      (history.length - drop > historyChanges || heldBytes > historyBytes)
+      (history[drop]!.version <= upTo || history.length - drop > historyChanges || heldBytes > historyBytes)
     ) {
       heldBytes -= history[drop]!.text.length;
       oldest = history[drop]!.version;
@@ -272,11 +272,8 @@ export async function openStore(options: StoreOptions): Promise<OpenedStore> {
     stats: () => ({ objects: byUid.size, bytes, historyBytes: heldBytes }),
     onPublished: publications.subscribe,
     onChange: changes.subscribe,
-    compact() {
-      const kept = history.findIndex((change) => change.version > published);
-      history = kept < 0 ? [] : history.slice(kept);
-      heldBytes = history.reduce((sum, change) => sum + change.text.length, 0);
-      oldest = published;
+    compact(upTo = published) {
+      trim(upTo);
       publications.emit();
     },
     close: () => journal.close(),

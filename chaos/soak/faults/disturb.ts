@@ -11,7 +11,7 @@ import { messageOf } from "../../../operator/kube/api-client.ts";
 import { type Change, changes, settle } from "./changes.ts";
 import { kill, validatorFaults } from "./pod-faults.ts";
 import { choose, holdsWithin, NoRecovery, podOfSeat, recoveryMs, type Scene } from "./scene.ts";
-import { shuffleKinds } from "./schedule.ts";
+import { shuffleKinds, wasMissed } from "./schedule.ts";
 
 /** The components whose pods each kind kills. */
 const kills = {
@@ -113,7 +113,8 @@ export async function disturb(
       await (await begin(kind, async () => ({ description: await run(scene), end: async () => {} })))();
       await settle(scene);
     };
-    await (needsAllValidators ? withValidators(() => awaitValidators().then(carryOut)) : carryOut());
+    const runsAlone = needsAllValidators || wasMissed(kind, record.faults());
+    await (runsAlone ? withValidators(() => awaitValidators().then(carryOut)) : carryOut());
   }
 
   async function lane(step: () => Promise<void>): Promise<void> {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { createRandom } from "../../../lib/random.ts";
-import { isCalm, shuffleKinds } from "./schedule.ts";
+import { isCalm, shuffleKinds, wasMissed } from "./schedule.ts";
 
 const minute = 60_000;
 
@@ -24,4 +24,13 @@ test("of the kinds that have never happened, those come first that a calm rules 
   const past = [{ kind: "rollback", outcome: "happened" }] as const;
   const order = shuffleKinds(["rollback", "scale", "rollout"], past, Math.random, (kind) => kind !== "scale");
   expect(order).toEqual(["rollout", "scale", "rollback"]);
+});
+
+test("only the try after a missed one is spared the faults of validators", () => {
+  const past = [
+    { kind: "rollout", outcome: "missed" },
+    { kind: "scale", outcome: "happened" },
+    { kind: "rollout", outcome: "happened" },
+  ] as const;
+  expect([0, 1, 2, 3].map((count) => wasMissed("rollout", past.slice(0, count)))).toEqual([false, true, true, false]);
 });

@@ -35,3 +35,10 @@ export function shuffleKinds<Kind extends string>(
     .sort((a, b) => a.rank - b.rank)
     .map(({ kind }) => kind);
 }
+
+/**
+ * Returns whether the last change of this kind did not come about. The operator rightly takes a release back when a new
+ * seat holder fails, so under constant faults of validators no rollout might ever end.
+ */
+export const wasMissed = (kind: string, past: readonly Pick<FaultRecord, "kind" | "outcome">[]): boolean =>
+  past.findLast((fault) => fault.kind === kind)?.outcome === "missed";

@@ -120,7 +120,7 @@ function accessObjects(store: Store) {
     /** The changes since the last compaction. */
     history: (): readonly Change[] =>
       Array.from({ length: store.version() - store.oldest() }, (_, at) => store.change(store.oldest() + 1 + at)),
-    compact: () => untilWatched(store).then(store.compact),
+    compact: () => untilWatched(store).then(() => store.compact()),
     onEntry: (listener: (entry: Entry) => void) => store.onChange(({ entry }) => listener(entry)),
   };
 }

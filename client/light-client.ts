@@ -10,7 +10,7 @@ import type { CoverageState, Digest, Header } from "../protocol/consensus/types.
 import {
   provenCoverage,
   provenGovernance,
-  provenOutcomeTime,
+  provesOutcome,
   readFinalHeader,
 } from "../protocol/ledger/proofs/chain-report-verification.ts";
 import { encodeAnchor } from "../protocol/ledger/proofs/trust-anchor.ts";
@@ -34,8 +34,6 @@ interface ProvenOutcome {
   readonly outcome: "granted" | "refused";
   /** Why it was refused, according to one validator. */
   readonly reason: string;
-  /** Of its block, ms since the Unix epoch. The same bytes can be refused in several blocks, and this is the newest. */
-  readonly time: number;
 }
 
 /** Result of verifying a validator's chain report. */
@@ -104,13 +102,11 @@ export function openLightClient(document: string, anchor: string, options: Trust
   ): void {
     for (const { transaction, granted, reason, receipt } of answer.outcomes.slice(0, 64)) {
       const wanted = followed.find(({ hash }) => bytesEqual(hash, transaction));
-      const known = wanted && outcomes.peek(wanted.id);
       // A granted outcome is final; the same bytes in a later block are refused there.
-      if (!wanted || known?.outcome === "granted") continue;
-      const time = provenOutcomeTime(header, { hash: wanted.hash, granted }, receipt);
-      if (time === undefined || (!granted && time < (known?.time ?? 0))) continue;
+      if (!wanted || outcomes.peek(wanted.id)?.outcome === "granted") continue;
+      if (!provesOutcome(header, { hash: wanted.hash, granted }, receipt)) continue;
       const outcome = granted ? "granted" : "refused";
-      outcomes.set(wanted.id, { id: wanted.id, outcome, reason: granted ? "" : sanitizeText(reason), time });
+      outcomes.set(wanted.id, { id: wanted.id, outcome, reason: granted ? "" : sanitizeText(reason) });
     }
   }
 

@@ -328,7 +328,7 @@ describe("a user-signed transaction", () => {
     expect(submitted).toEqual([order, order]);
     await governor.submit(rotation);
     expect(followed()).toHaveLength(2);
-    known = { ...known, outcomes: () => [{ id: bytesToHex(sha256(order)), outcome: "granted", reason: "", time: 0 }] };
+    known = { ...known, outcomes: () => [{ id: bytesToHex(sha256(order)), outcome: "granted", reason: "" }] };
     expect(await relay(order)).toMatchObject({ outcome: "Granted" });
     await governor.relay([]);
     expect(followed()).toHaveLength(1);
@@ -352,7 +352,7 @@ describe("a user-signed transaction", () => {
       known = chain({ state });
       expect(await relay(approvalOf(8))).toMatchObject({ outcome });
     }
-    known = { ...known, outcomes: () => [{ id: decision.transaction, outcome: "refused", reason: "no", time: 0 }] };
+    known = { ...known, outcomes: () => [{ id: decision.transaction, outcome: "refused", reason: "no" }] };
     expect(await relay(approvalOf(8))).toMatchObject({ outcome: "Refused", message: "no" });
   });
 

@@ -293,8 +293,6 @@ export interface TransactionOutcome {
   readonly outcome: "granted" | "refused" | "pending";
   /** The chain's reason when refused, as a sentence. */
   readonly reason: string;
-  /** Of the block that decided it, ms since the Unix epoch. Absent if no block has. */
-  readonly time?: number;
 }
 
 /** The chain as other sites have proven it, while no validator here follows it. */

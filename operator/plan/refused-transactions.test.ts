@@ -3,8 +3,6 @@ import { expect, test } from "vitest";
 import { planFor } from "./model-checker/operator.ts";
 import { findScenario, runningWorld } from "./model-checker/scenarios.ts";
 import { copyWorld, editRegion, now, type Scenario, type World } from "./model-checker/world.ts";
-import { observe } from "./model-checker/world-to-snapshot.ts";
-import { plan } from "./plan.ts";
 import { traceFrom, traceOf } from "./testing/model.ts";
 
 const asksChain = (scenario: Scenario, world: World) =>
@@ -36,20 +34,4 @@ test("a release that goes back gives up its seats", () => {
   const world = back.find((each) => stageOf(each) === "RollingBack" && asksChain(scenario, each));
   expect(["", "s-r0-0-g1"].map((identity) => asksAfter(scenario, world, identity))).toEqual([true, false]);
   expect(asksAfter(scenario, world, "s-r0-0-g1", 30_000), "half a minute later").toBe(true);
-});
-
-test("a refusal from before the lock does not end the attempt that holds it", () => {
-  const scenario = findScenario("repair");
-  const lost = copyWorld(runningWorld(scenario));
-  editRegion(lost, 0).volumes = [];
-  const world = traceFrom(lost, scenario).find(({ lock }) => lock?.submittedAt !== undefined)!;
-  const snapshot = observe(world, scenario);
-  const { transaction, acquiredAt } = snapshot.lock!;
-  function releasesAfter(time: number): boolean {
-    const refusal = { id: transaction!.id, outcome: "refused", reason: "it is too low", time } as const;
-    const outcomes = { kind: "verified", value: [refusal] } as const;
-    const reports = snapshot.reports.map((report) => ({ ...report, outcomes }));
-    return plan(scenario.specs[0]!, { ...snapshot, reports }, now).actions.some(({ kind }) => kind === "release-lock");
-  }
-  expect([acquiredAt - 30_000, acquiredAt].map(releasesAfter)).toEqual([false, true]);
 });

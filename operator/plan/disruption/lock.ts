@@ -202,17 +202,14 @@ function awaitsNewPod({ purpose, podUid }: DisruptionLock, { pod, loss }: Identi
   return pod === undefined || pod.uid === podUid;
 }
 
-/**
- * The verified refusal of the lock's transaction, if there is one. One from before the lock belongs to an earlier attempt
- * with the same bytes, and this one may still be granted. If the operator's clock is ahead, a later resubmission counts.
- */
+/** The verified refusal of the lock's transaction, if there is one. */
 export function refusalOf({ snapshot, now }: Facts): RefusedTransaction | undefined {
   const { lock, swarm } = snapshot;
   if (!lock?.transaction) return undefined;
   const { id, epoch } = lock.transaction;
   for (const { outcomes } of freshReports(snapshot, now)) {
     const outcome = outcomes.kind === "verified" ? outcomes.value.find((each) => each.id === id) : undefined;
-    if (outcome?.outcome === "refused" && (outcome.time ?? lock.acquiredAt) >= lock.acquiredAt)
+    if (outcome?.outcome === "refused")
       return { id, epoch, identities: lock.identities, reason: outcome.reason, at: now, generation: swarm.generation };
   }
   return undefined;

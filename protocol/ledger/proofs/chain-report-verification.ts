@@ -175,15 +175,12 @@ export function buildGovernanceReceipt(source: GovernanceReceiptSource, index: n
   return out.finish();
 }
 
-/**
- * Returns the time of the block in which the transaction with this hash had this outcome, ms since the Unix epoch;
- * undefined unless the receipt proves that under the header's root.
- */
-export function provenOutcomeTime(
+/** Returns whether the receipt proves, under the header's root, the outcome of the transaction with this hash. */
+export function provesOutcome(
   header: Header,
   { hash, granted }: Pick<GovernanceReceipt, "hash" | "granted">,
   receipt: Uint8Array,
-): number | undefined {
+): boolean {
   const input = createReader(receipt);
   const height = input.u64();
   const time = input.u64();
@@ -193,11 +190,10 @@ export function provenOutcomeTime(
   const ids = input.bytes(32);
   const history = readHistory(input);
   const historyPath = input.bytes(componentPathLength);
-  if (input.failed || input.remaining > 0 || hash.length !== 32 || history.count !== header.rootHeight)
-    return undefined;
+  if (input.failed || input.remaining > 0 || hash.length !== 32 || history.count !== header.rootHeight) return false;
   const own = governanceLeaf({ hash, granted }, { height, time });
   const receiptsRoot = mixedRoot(rootFromPath(own, leaf, path), leaves);
-  if (!verifyMerklePath(receiptsRoot, leaves, own, leaf, path)) return undefined;
+  if (!verifyMerklePath(receiptsRoot, leaves, own, leaf, path)) return false;
   const historyRoot = historyRootOf(historyLeaf(receiptsRoot, ids), height - 1, history);
-  return historyRoot !== undefined && isUnderRoot(header, "history", historyRoot, historyPath) ? time : undefined;
+  return historyRoot !== undefined && isUnderRoot(header, "history", historyRoot, historyPath);
 }

@@ -6,7 +6,7 @@ import {
   advanceTrust,
   provenCoverage,
   provenGovernance,
-  provenOutcomeTime,
+  provesOutcome,
 } from "../../../protocol/ledger/proofs/chain-report-verification.ts";
 import { genesisAnchor, type TrustedSet } from "../../../protocol/ledger/proofs/validator-set-handover.ts";
 import type { ChainReport } from "../service-interfaces.ts";
@@ -59,11 +59,11 @@ test("a report leads from genesis to the set, the governance set and the outcome
     { hash: hashes[1], granted: false, reason: "QSWZDEFFXXX is not on the chain" },
   ]);
   for (const { hash, granted, receipt } of after.outcomes) {
-    expect(provenOutcomeTime(header, { hash, granted }, receipt)).toBeLessThanOrEqual(header.time);
-    expect(provenOutcomeTime(header, { hash, granted: !granted }, receipt)).toBeUndefined();
-    expect(provenOutcomeTime(header, { hash: new Uint8Array(32), granted }, receipt)).toBeUndefined();
+    expect(provesOutcome(header, { hash, granted }, receipt)).toBe(true);
+    expect(provesOutcome(header, { hash, granted: !granted }, receipt)).toBe(false);
+    expect(provesOutcome(header, { hash: new Uint8Array(32), granted }, receipt)).toBe(false);
     for (let at = 0; at < receipt.length; at += 7)
-      expect(provenOutcomeTime(header, { hash, granted }, receipt.with(at, receipt[at]! ^ 1))).toBeUndefined();
+      expect(provesOutcome(header, { hash, granted }, receipt.with(at, receipt[at]! ^ 1))).toBe(false);
   }
   expect(provenGovernance(header, after.components!)).toMatchObject({
     decisions: [{ granted: true }, { granted: false }],

@@ -34,8 +34,6 @@ const STALLED_MS = 15_000;
 /** Blocks are read forwards, so the scan steps back by windows. They grow while they hold few messages. */
 const WINDOW = { blocks: 256, fewMessages: 500, maxMessages: 20_000 };
 const MAX_GROUP_BYTES = 8 << 20;
-/** The budget is checked between groups, and a busy source takes many seconds for the messages of a thousand blocks. */
-export const MAX_GROUP_BLOCKS = 64;
 
 /** Returns the newest settled height, once this gateway has it too; undefined if it cannot say. */
 export async function awaitNewestBlock(scope: SearchScope): Promise<number | undefined> {
@@ -44,11 +42,15 @@ export async function awaitNewestBlock(scope: SearchScope): Promise<number | und
   return height !== undefined && height <= scope.recent.height ? scope.recent.height : undefined;
 }
 
-/** Scans from height `last` down to `first`, or until the budget is used. Undefined if a source does not answer. */
+/**
+ * Scans from height `last` down to `first`, or until the budget is used. Undefined if a source does not answer.
+ * `blocksAtOnce`: of how many blocks the messages are fetched between two checks of the budget.
+ */
 export async function scanPayments(
   scope: SearchScope,
   [first, last]: readonly [number, number],
   filter: ScanFilter,
+  blocksAtOnce = Number.POSITIVE_INFINITY,
 ): Promise<Scanned | undefined> {
   const signal = AbortSignal.timeout(SCAN_BUDGET.ms + STALLED_MS);
   const endsAt = performance.now() + SCAN_BUDGET.ms;
@@ -69,7 +71,7 @@ export async function scanPayments(
     }
     const places = window.blocks.flatMap((block) => placesIn(scope, block, filter)).reverse();
     const wanted = places.filter(({ outcome }) => !withCode || outcome.reasons.includes(withCode));
-    const groups = groupMessages(wanted, MAX_GROUP_PAYMENTS, MAX_GROUP_BLOCKS);
+    const groups = groupMessages(wanted, MAX_GROUP_PAYMENTS, blocksAtOnce);
     let lowest = window.first;
     for (const [at, { group, payments }] of groups.entries()) {
       const fetched = await fetchPlaces(scope, group, signal);

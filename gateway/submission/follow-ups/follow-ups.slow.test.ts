@@ -13,7 +13,8 @@ import { acceptAndDrop, failWith } from "../../../testkit/virtual-time/lying-pro
 import { recordBytes } from "../../../validator/driver/queries/pending-queries.ts";
 import { requestIdOf } from "../../chain/pending-lookup.ts";
 import { uuidToBytes } from "../../iso20022/uetr.ts";
-import { MAX_GROUP_BLOCKS, SCAN_BUDGET } from "../../search/scan.ts";
+import { BLOCKS_AT_ONCE } from "../../search/deep-scan.ts";
+import { SCAN_BUDGET } from "../../search/scan.ts";
 import { BANKS } from "../../testing/directory-fixture.ts";
 import {
   type Envelope,
@@ -149,7 +150,7 @@ describe("a return", () => {
 
   test("keeps what it has read of many small blocks when an attempt's time is up", async () => {
     await begin();
-    for (let file = 2; file <= 2 + MAX_GROUP_BLOCKS; file++)
+    for (let file = 2; file <= 2 + BLOCKS_AT_ONCE; file++)
       await pay([{ uetr: uetrAt(file), transactionId: `LATER-${file}`, amount: "0.01" }], `LATER-${file}`);
     const { ms } = SCAN_BUDGET;
     onTestFinished(() => {

@@ -33,7 +33,7 @@ const maxCachedBytes = 16 * 2 ** 20;
 /** An item's views take about this many bytes of the heap. */
 const bytesPerItem = 256;
 
-/** Each bundle counts as at least this size, so that only a few hundred small ones stay. They are quickly read again. */
+/** Each bundle counts as at least this size, so that only a few hundred stay. Small ones are quickly read again. */
 const minBundleBytes = 32 * 1024;
 
 const sizeOf = ({ signed, content, items }: MessageWithPayload): number =>

@@ -5,6 +5,7 @@ import { link, readdir, rename, rm, rmdir, stat, utimes, writeFile } from "node:
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { makeFolder, syncFolder } from "../../lib/fs/durable-files.ts";
+import { readAt } from "../../lib/fs/read-at.ts";
 import { StoreError } from "../../protocol/checkpoint/errors.ts";
 import { sha256Hex } from "../../protocol/checkpoint/manifest.ts";
 import type { ObjectStore, StoredObject } from "./object-store.ts";
@@ -111,26 +112,12 @@ const byDescriptor = {
   close: promisify(fs.close),
 };
 
-/** It looks `fs.read` up at each call, because chaos experiments replace that function in a running process. */
-function readSome(file: number, into: Uint8Array, at: number, position: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    fs.read(file, into, at, into.length - at, position, (error, got) => (error ? reject(error) : resolve(got)));
-  });
-}
-
 /** Up to this many bytes are allocated without asking for the file's size. */
 const smallReadBytes = 16 << 10;
 
 async function readUpTo(file: number, maxBytes: number, offset: number): Promise<Uint8Array> {
   const left = maxBytes > smallReadBytes ? (await byDescriptor.stat(file)).size - offset : maxBytes;
-  const into = new Uint8Array(Math.max(0, Math.min(left, maxBytes)));
-  let done = 0;
-  while (done < into.length) {
-    const bytesRead = await readSome(file, into, done, offset + done);
-    if (bytesRead === 0) break;
-    done += bytesRead;
-  }
-  return into.subarray(0, done);
+  return readAt(file, offset, Math.max(0, Math.min(left, maxBytes)));
 }
 
 async function readFile(path: string, maxBytes: number): Promise<Uint8Array> {

@@ -2,6 +2,7 @@
 import fs from "node:fs";
 import path from "node:path";
 import { promisify } from "node:util";
+import { readAt } from "../../lib/fs/read-at.ts";
 import { type Disk, DiskError, type DiskErrorKind, type DiskFile } from "./disk-interface.ts";
 
 const fdatasync = promisify(fs.fdatasync);
@@ -84,7 +85,7 @@ function openedFile(name: string, descriptor: number, durable: boolean): DiskFil
     size: () => withDiskErrors(name, async () => fs.fstatSync(descriptor).size),
     append: (chunks) => withDiskErrors(name, () => appendAll(descriptor, chunks)),
     sync: () => (durable ? Promise.resolve() : withDiskErrors(name, () => fdatasync(descriptor))),
-    read: (offset, length) => withDiskErrors(name, () => readAll(descriptor, offset, length)),
+    read: (offset, length) => withDiskErrors(name, () => readAt(descriptor, offset, length)),
     readSync: (offset, into) => {
       try {
         let done = 0;
@@ -126,23 +127,6 @@ async function appendAll(descriptor: number, chunks: readonly Uint8Array[]): Pro
 function writev(descriptor: number, chunks: readonly Uint8Array[]): Promise<number> {
   return new Promise((resolve, reject) => {
     fs.writev(descriptor, chunks, (error, written) => (error ? reject(error) : resolve(written)));
-  });
-}
-
-async function readAll(descriptor: number, offset: number, length: number): Promise<Uint8Array> {
-  const into = new Uint8Array(length);
-  let done = 0;
-  while (done < length) {
-    const got = await readSome(descriptor, into, done, length - done, offset + done);
-    if (got === 0) return into.subarray(0, done);
-    done += got;
-  }
-  return into;
-}
-
-function readSome(descriptor: number, into: Uint8Array, at: number, length: number, position: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    fs.read(descriptor, into, at, length, position, (error, got) => (error ? reject(error) : resolve(got)));
   });
 }
 

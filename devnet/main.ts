@@ -2,7 +2,6 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { setFlagsFromString } from "node:v8";
 import { applyManifest } from "../cli/client/apply-manifest.ts";
 import { makeAuditorKeys } from "../cli/client/auditor-key-folder.ts";
 import { developmentAuditorDirectory, swarmDirectory } from "../cli/client/devnet-directory-layout.ts";
@@ -19,6 +18,7 @@ import { waitForAbort } from "../operator/kube/clock.ts";
 import { gatewayName } from "../operator/objects/names.ts";
 import type { Programs } from "./bundled-programs.ts";
 import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
+import { limitHeapGrowth } from "./heap-growth.ts";
 import { openSwarmView, type SwarmObserver, type SwarmView } from "./live-swarm-state.ts";
 import { readStartFile } from "./read-start-file.ts";
 import { type DemoPlan, planDemo, runDemo } from "./region-outage-demo.ts";
@@ -50,8 +50,7 @@ interface RunOptions extends StartOptions {
 
 /** Runs until the work is done or `stopping` aborts, and returns the exit code. */
 export async function runDevnet(options: StartOptions, programs: Programs, stopping: AbortSignal): Promise<number> {
-  // On the command line, this would make Node reject the compiled code of its own modules.
-  setFlagsFromString("--heap-growing-percent=30");
+  limitHeapGrowth();
   if (options.banks !== undefined) return startConsortium({ ...options, banks: options.banks }, programs, stopping);
   if (!existsSync(options.file)) return usageError(`${options.file} cannot be read. Name a manifest with --file.`);
   const parsed = readStartFile(options.file);

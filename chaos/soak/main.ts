@@ -2,13 +2,13 @@
 import { randomInt } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { setFlagsFromString } from "node:v8";
 import { Command, InvalidArgumentError } from "commander";
 import { stringify } from "yaml";
 import { parseDuration } from "../../cli/chaos/experiment/duration.ts";
 import { stopSignal } from "../../cli/client/stop-signal.ts";
 import { isClusterSelected } from "../../cli/cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../../cli/output/exit-codes.ts";
+import { limitHeapGrowth } from "../../devnet/heap-growth.ts";
 import { acquireLock } from "../../devnet/lock-file.ts";
 import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
 import { messageOf } from "../../operator/kube/api-client.ts";
@@ -151,8 +151,7 @@ async function run(options: Options): Promise<ExitCode> {
   if (record.now() < plan.wantedMs || !record.get("audit")?.isFinal) {
     // The banks' patience is scaled by it, so it is measured before a swarm starts.
     hostSpeed();
-    // By V8's own choice the heap may grow fourfold between collections, which hides a leak or looks like one.
-    setFlagsFromString("--heap-growing-percent=30");
+    limitHeapGrowth();
     const signal = stopSignal();
     const stretch = { directory, database, record, access, image, rate, pauseMs: options.pause ?? 45_000 };
     await runStretch({ ...stretch, onProgress, onReport: report, signal }).catch((error) => {

@@ -63,7 +63,7 @@ export interface ApiServerStats {
 }
 
 const sweepIntervalMs = 60_000;
-/** A change is kept for at least so many sweeps: five minutes, as by kube-apiserver's `--etcd-compaction-interval`. */
+/** A change is dropped after so many sweeps: five minutes, as by kube-apiserver's `--etcd-compaction-interval`. */
 const historySweeps = 5;
 /** Maximum number of changes, and bytes of their JSON, kept for watches and pagination. */
 const historyLimits = { historyChanges: 10_000, historyBytes: 32 << 20 };

@@ -129,7 +129,7 @@ async function ensureSwarm(steps: Steps, hub: string, name: string, file: string
 }
 
 /** Links those of the shards that may be linked now, and fails if that leaves any out. */
-async function linkShards(steps: Steps, hub: ChainView, shards: readonly ChainView[]): Promise<Outcome> {
+export async function linkShards(steps: Steps, hub: ChainView, shards: readonly ChainView[]): Promise<Outcome> {
   const refusals = shards.flatMap((shard) => checkLineage(hub, shard) || []);
   if (refusals.length > 0) return failed(exitCodes.refused, refusals.join("\n"));
   if (awaitedAgain(hub).length === 0) return exchangeTrust(steps, hub, shards);

@@ -8,7 +8,7 @@ import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
 import { banksAt, bicOf, LinkedChains } from "../../protocol/ledger/testing/linked-chains.ts";
 import { payOn, stepMove } from "../../protocol/ledger/testing/linked-payments.ts";
 import { exitCodes } from "../output/exit-codes.ts";
-import { shardSpec } from "./add-and-renew.ts";
+import { linkShards, shardSpec } from "./add-and-renew.ts";
 import {
   awaitsPackets,
   type ChainView,
@@ -48,9 +48,9 @@ function start(homes = ["p", "q"]) {
   function checkpoint(name: string) {
     const heightNow = () => linked.ledger(name).executed.height;
     const [{ chainId }, height] = [view(name), heightNow()];
-    const restore = linked.checkpoint(name);
+    const [restore, earlier] = [linked.checkpoint(name), view(name).restores];
     return () => {
-      restores.set(name, [{ chainId, height, stateRoot: "", settledHeight: heightNow() }]);
+      restores.set(name, [...earlier, { chainId, height, stateRoot: "", settledHeight: heightNow() }]);
       restore();
     };
   }
@@ -196,8 +196,8 @@ describe("a hub that is restored to a height at which it waited for its shards",
    * until the hub's second restore. Bank 2 has always paid in p, so that the hub would believe the 30.
    */
   function restoreTwice(isResent: boolean) {
-    const { linked, view } = start(["q", "hub", "p"]);
-    const restores = ["hub", "q"].map((name) => linked.checkpoint(name));
+    const { linked, view, checkpoint } = start(["q", "hub", "p"]);
+    const restores = ["hub", "q"].map(checkpoint);
     const move = () => (["begin", "finish"] as const).map((step) => stepMove(linked, step, [0], "p"));
     expect([...move(), payOn(linked, "p", 0, 1, { amount: 30 })]).toEqual(["", "", "settled"]);
     const silent = linked.chain("p");
@@ -211,7 +211,7 @@ describe("a hub that is restored to a height at which it waited for its shards",
     }
     linked.relink("q");
     linked.relayAll();
-    const restoreAgain = linked.checkpoint("hub");
+    const restoreAgain = checkpoint("hub");
     if (isResent) {
       giveUp("p");
       linked.relayAll();
@@ -228,7 +228,7 @@ describe("a hub that is restored to a height at which it waited for its shards",
       linked.relayAll();
       return reasons;
     }
-    return { linked, move, giveUp, renew };
+    return { linked, view, move, giveUp, renew };
   }
 
   test("credits a resent payment once, because it has to give the same shard up again", () => {
@@ -240,6 +240,15 @@ describe("a hub that is restored to a height at which it waited for its shards",
     expect(first).toEqual([toGiveUp("p"), toGiveUp("p")]);
     expect([...second, ...third]).toEqual([later, "", "", ""]);
     expect(payOn(linked, "hub", 1, 0)).toBe("settled");
+  });
+
+  test("the command proposes nothing while the shards disagree, and says which to give up", async () => {
+    const { view } = restoreTwice(true);
+    const family: Family = { kind: "family", hub: view("hub"), shards: ["p", "q"].map(view), unknown: [] };
+    // These steps have no cluster, so a proposal would throw.
+    const steps = { reader: { family: async () => family }, output: { error() {} }, deadline: 0 } as unknown as Steps;
+    const outcome = await linkShards(steps, family.hub, family.shards);
+    expect(outcome).toMatchObject({ code: exitCodes.refused, reason: toGiveUp("p") });
   });
 
   test("credits it once if the shard that remembers is silent, and is given up instead", () => {

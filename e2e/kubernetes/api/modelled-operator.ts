@@ -1,5 +1,6 @@
 /** The operator inside the test's process, on a real API server, with models of validators and of cert-manager. */
 import { randomUUID } from "node:crypto";
+import { createMutex } from "../../../lib/async/mutex.ts";
 import { issueCertificate, makeAuthority } from "../../../lib/testing/certificates.ts";
 import { createCertificates } from "../../../operator/certificates/swarm-certificates.ts";
 import { clusterPlatform } from "../../../operator/cluster/platform.ts";
@@ -122,6 +123,8 @@ export async function startModelIssuer({ api, kubectl }: Suite, signal: AbortSig
   const { cert, key } = await issueCertificate(authority, "CN=anyone");
   const data = { "ca.crt": btoa(authority.cert), "tls.crt": btoa(cert), "tls.key": btoa(key) };
   const writer = createWriter({ api, fieldManager: "cert-manager", signal });
+  // Otherwise the Secret of a Certificate's earlier version could be written last.
+  const inTurn = createMutex();
   startListWatch({
     api,
     clock,
@@ -133,7 +136,7 @@ export async function startModelIssuer({ api, kubectl }: Suite, signal: AbortSig
       const { secretName, secretTemplate } = Object(change.object["spec"]);
       const metadata = { ...secretTemplate, name: secretName, namespace: change.object.metadata.namespace };
       const secret = { apiVersion: "v1", kind: "Secret", metadata, type: "kubernetes.io/tls", data };
-      void writer.apply(secrets, secret, { force: true });
+      void inTurn(() => writer.apply(secrets, secret, { force: true }));
     },
   });
 }

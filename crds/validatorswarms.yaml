@@ -4685,7 +4685,7 @@ spec:
                             maxLength: 64
                       x-kubernetes-list-type: atomic
                 requiredRegions:
-                  description: Regions that settlement waits for. Unset before genesis.
+                  description: Regions that settlement waits for. Unset before genesis, and if that is any one seat of the only region.
                   type: array
                   maxItems: 1024
                   items:

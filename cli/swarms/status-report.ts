@@ -102,7 +102,9 @@ export function buildSwarmReport(
   const names = new Set([...(spec?.regions ?? []).map((region) => region.name), ...seats.map(({ region }) => region)]);
   const required = requiredRegions
     ? Object.fromEntries(requiredRegions.map((region) => [region.name, region.power]))
-    : spec?.consensus.coverage.requiredRegions;
+    : status.chainId === ""
+      ? spec?.consensus.coverage.requiredRegions
+      : Object.fromEntries(seats.map(({ region }) => [region, 1]));
   const regions = [...names].map((region): RegionReport => {
     const here = seats.filter((seat) => seat.region === region);
     return {

@@ -289,7 +289,10 @@ export const status = z.strictObject({
     )
     .max(1_024)
     .optional()
-    .meta({ description: "Regions that settlement waits for. Unset before genesis." }),
+    .meta({
+      description:
+        "Regions that settlement waits for. Unset before genesis, and if that is any one seat of the only region.",
+    }),
   roles: z
     .strictObject({
       primary: name().optional().meta({ description: "The chain's primary region." }),

@@ -111,6 +111,10 @@ const writeCanary = ({ verdict, ...canary }: CanaryStatus) =>
 const writeRollout = (rollout: RolloutStatus) =>
   toApi<ApiStatus["rollout"]>({ ...rollout, analysis: roundFindings(rollout.analysis) });
 
+/** Every quorum meets that requirement, so the status need not show it. */
+const isSoleRegionRequired = ({ requiredRegions: [first, second], seats }: SwarmStatus): boolean =>
+  first?.power === 1 && second === undefined && seats.every(({ region }) => region === first.name);
+
 /** Converts the status to the API's form. Other concerns add the fields they own (`chainId`, checkpoints). */
 export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: string): ValidatorSwarmStatus {
   const { power, seats, conditions } = status;
@@ -127,7 +131,8 @@ export function toStatus(status: SwarmStatus, snapshot: Snapshot, selector: stri
     ...(snapshot.genesis ? { power: { total, available, fault, faultBudgetLeft: power.budgetLeft } } : {}),
     seats: toApi<ApiStatus["seats"]>(seats.map(({ seat, ...rest }) => ({ name: seat, ...rest }))),
     ...(status.epoch < status.memory.epoch && { seatsOutdated: true }),
-    ...(snapshot.genesis && { sites: [...status.sites], requiredRegions: [...status.requiredRegions] }),
+    ...(snapshot.genesis && { sites: [...status.sites] }),
+    ...(snapshot.genesis && !isSoleRegionRequired(status) && { requiredRegions: [...status.requiredRegions] }),
     ...(status.roles && { roles: status.roles }),
     ...(status.storageMove && { storageMove: status.storageMove }),
     ...(status.keyApproval && { keyApproval: status.keyApproval }),

@@ -42,6 +42,8 @@ export interface Chain {
    * quorum of reports: views may stand still then, and the votes of the last ones say nothing about now.
    */
   readonly liveMembers: ReadonlySet<string>;
+  /** Ids of members that all other reporters hear, or so many that any one of them may go. */
+  readonly widelyHeard: ReadonlySet<string>;
   /** Power of the members that certainly vote. */
   readonly available: number;
   /** Newest height proven by a fresh report. */
@@ -88,6 +90,11 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
   const isHeard = (member: SetMember) =>
     liveness(member).by > threshold || (member.power >= quorum && reporting >= quorum);
   const liveMembers = new Set(reporting >= quorum ? current.members.filter(isHeard).map(({ id }) => id) : []);
+  const heaviest = Math.max(0, ...reporters.map(({ member }) => member.power));
+  const isWidelyHeard = (member: SetMember) => {
+    const { by, notBy } = liveness(member);
+    return notBy === 0 || by > threshold + heaviest;
+  };
   const voting = new Map(
     current.members.map((member) => {
       const silent = liveness(member).notBy >= quorum;
@@ -110,6 +117,7 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
     trusted: state === "current" && reporting >= quorum,
     voting,
     liveMembers,
+    widelyHeard: new Set(current.members.filter(isWidelyHeard).map(({ id }) => id)),
     available: powerOf(current.members.filter((member) => voting.get(member.id) === "yes")),
     height: heights
       .filter(Number.isSafeInteger)

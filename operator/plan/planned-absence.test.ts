@@ -91,3 +91,16 @@ test("a restarted validator that crashes, cannot start, or takes too long is mis
   for (const change of [crashed, unpulled]) expect(readyWith(withPods(seen, change, isNew))?.status).toBe("False");
   expect(readyWith({}, now + recoveryTimeoutMs)?.status).toBe("False");
 });
+
+test("a restart is not over while so few hear the seat that the next restart would put its votes in doubt", () => {
+  const releases = ({ actions }: ReturnType<typeof plan>) => actions.some(({ kind }) => kind === "release-lock");
+  const { seen, planWith } = snapshotsOf(traceOf(rolling), rolling).find(({ planWith }) => releases(planWith()))!;
+  const { seats, identities } = seen.lock!;
+  const late = seen.reports.findLast(({ identity }) => !identities.includes(identity))!;
+  const deaf = { ...late, liveMembers: late.liveMembers.filter((id) => !seats.includes(id)) };
+  const planAt = (at: number) =>
+    planWith({ reports: seen.reports.map((each) => ({ ...(each === late ? deaf : each), observedAt: at })) }, at);
+  expect(releases(planAt(now))).toBe(false);
+  expect(conditionIn(planAt(now), "Ready")?.reason).toBe("AllSeatsVoting");
+  expect(releases(planAt(now + recoveryTimeoutMs)), "one deaf validator cannot hold it for ever").toBe(true);
+});

@@ -4685,7 +4685,7 @@ spec:
                             maxLength: 64
                       x-kubernetes-list-type: atomic
                 requiredRegions:
-                  description: Regions that settlement waits for. Unset before genesis, and if that is any one seat of the only region.
+                  description: Regions that settlement waits for. Unset before genesis, and when all seats are in one region and any one signature from it is enough.
                   type: array
                   maxItems: 1024
                   items:

@@ -291,7 +291,7 @@ export const status = z.strictObject({
     .optional()
     .meta({
       description:
-        "Regions that settlement waits for. Unset before genesis, and if that is any one seat of the only region.",
+        "Regions that settlement waits for. Unset before genesis, and when all seats are in one region and any one signature from it is enough.",
     }),
   roles: z
     .strictObject({

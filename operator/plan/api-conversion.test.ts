@@ -7,10 +7,12 @@ import { status as statusSchema } from "../api/status.ts";
 import { readQuickstart } from "../api/testing/quickstart.ts";
 import { desiredOf, memoryOf, storedMemory, toStatus } from "./api-conversion.ts";
 import { planFor } from "./model-checker/operator.ts";
+import { runningWorld, specOf } from "./model-checker/scenarios.ts";
 import { emptyWorld, now, type Scenario } from "./model-checker/world.ts";
 import { observe } from "./model-checker/world-to-snapshot.ts";
 import { solveLayout } from "./placement.ts";
 import type { CanaryStatus } from "./rollout/canary.ts";
+import { scenarioOf } from "./testing/model.ts";
 
 const { spec } = readQuickstart();
 const desired = desiredOf("quickstart", spec);
@@ -114,4 +116,19 @@ test("parameters the chain governs are those of the table, and every region is r
   expect(desired.requiredRegions).toEqual(
     spec.consensus.coverage.requiredRegions ?? Object.fromEntries(spec.regions.map(({ name }) => [name, 1])),
   );
+});
+
+test.each([
+  { regions: 1, powers: [1], isShown: false },
+  { regions: 1, powers: [2], isShown: true },
+  { regions: 1, powers: [], isShown: true },
+  { regions: 4, powers: [1], isShown: true },
+])("with seats in $regions regions, required powers of $powers are shown: $isShown", ({ regions, powers, isShown }) => {
+  const running = scenarioOf(specOf([2, 2, 2, 2], 4));
+  const world = runningWorld(running);
+  const { status } = planFor(world, running);
+  const seats = status.seats.map((seat, i) => ({ ...seat, region: `r${i % regions}` }));
+  const requiredRegions = powers.map((power) => ({ name: "r0", power }));
+  const written = toStatus({ ...status, seats, requiredRegions }, observe(world, running), "");
+  expect(written.requiredRegions).toEqual(isShown ? requiredRegions : undefined);
 });

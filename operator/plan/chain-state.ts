@@ -42,8 +42,8 @@ export interface Chain {
    * quorum of reports: views may stand still then, and the votes of the last ones say nothing about now.
    */
   readonly liveMembers: ReadonlySet<string>;
-  /** Ids of members that all other reporters hear, or so many that any one of them may go. */
-  readonly widelyHeard: ReadonlySet<string>;
+  /** Returns the ids of the reporters that do not hear a member; none if so many hear it that any one of them may go. */
+  readonly missingWitnesses: (id: string) => readonly string[];
   /** Power of the members that certainly vote. */
   readonly available: number;
   /** Newest height proven by a fresh report. */
@@ -90,11 +90,6 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
   const isHeard = (member: SetMember) =>
     liveness(member).by > threshold || (member.power >= quorum && reporting >= quorum);
   const liveMembers = new Set(reporting >= quorum ? current.members.filter(isHeard).map(({ id }) => id) : []);
-  const heaviest = Math.max(0, ...reporters.map(({ member }) => member.power));
-  const isWidelyHeard = (member: SetMember) => {
-    const { by, notBy } = liveness(member);
-    return notBy === 0 || by > threshold + heaviest;
-  };
   const voting = new Map(
     current.members.map((member) => {
       const silent = liveness(member).notBy >= quorum;
@@ -117,7 +112,7 @@ export function readChain(desired: Desired, snapshot: Snapshot, now: number): Ch
     trusted: state === "current" && reporting >= quorum,
     voting,
     liveMembers,
-    widelyHeard: new Set(current.members.filter(isWidelyHeard).map(({ id }) => id)),
+    missingWitnesses: (id) => findMissingWitnesses(reporters, id, threshold),
     available: powerOf(current.members.filter((member) => voting.get(member.id) === "yes")),
     height: heights
       .filter(Number.isSafeInteger)
@@ -210,6 +205,15 @@ function tallyLiveness(all: readonly Reporter[]) {
     by: heard.get(member.id) ?? 0,
     notBy: reporting - (reporters.has(member) ? member.power : 0) - (perhaps.get(member.id) ?? 0),
   });
+}
+
+/** `threshold`: a member is heard if more than this power hears it. */
+function findMissingWitnesses(reporters: readonly Reporter[], id: string, threshold: number): readonly string[] {
+  const others = reporters.filter(({ member }) => member.id !== id);
+  const witnesses = others.filter(({ liveMembers }) => liveMembers.includes(id)).map(({ member }) => member);
+  const heaviest = Math.max(0, ...witnesses.map(({ power }) => power));
+  if (powerOf(witnesses) - heaviest > threshold) return [];
+  return others.filter(({ perhaps }) => !perhaps.includes(id)).map(({ member }) => member.id);
 }
 
 /**

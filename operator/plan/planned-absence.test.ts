@@ -101,6 +101,7 @@ test("a restart is not over while so few hear the seat that the next restart wou
   const planAt = (at: number) =>
     planWith({ reports: seen.reports.map((each) => ({ ...(each === late ? deaf : each), observedAt: at })) }, at);
   expect(releases(planAt(now))).toBe(false);
+  expect(JSON.stringify(planAt(now).decisions)).toContain(`${late.identity.replace(/-g1$/, "")} does not hear it yet`);
   expect(conditionIn(planAt(now), "Ready")?.reason).toBe("AllSeatsVoting");
   expect(releases(planAt(now + recoveryTimeoutMs)), "one deaf validator cannot hold it for ever").toBe(true);
 });

@@ -180,7 +180,7 @@ function checkRestartProgress(facts: Facts, chain: Chain, lock: DisruptionLock):
     isBroken(seat.holder, chain.liveMembers.has(id))
   )
     return done(`${identity} does not work, and the spec has changed since, so it is restarted again.`);
-  const open = whyNotRecovered(facts, chain, lock, id) ?? whyNotWidelyHeard(facts, chain, lock, id);
+  const open = whyNotRecovered(facts, chain, lock, id) ?? whyNotWidelyHeard(facts, chain, lock, id, seat.holder);
   return open ? held(open) : done(`The restart of ${identity} is over: it votes again, or is known to be down.`);
 }
 
@@ -200,10 +200,10 @@ function whyNotRecovered({ now, seats }: Facts, chain: Chain, lock: DisruptionLo
  * A restarted seat reaches its peers one by one. If the next restart took one of the first that hear it, its votes would
  * be in doubt again, and with them the quorum.
  */
-function whyNotWidelyHeard({ now }: Facts, chain: Chain, lock: DisruptionLock, seat: string): string | undefined {
-  const isEarly = chain.voting.get(seat) === "yes" && now - lock.acquiredAt < recoveryTimeoutMs;
-  if (!isEarly || chain.widelyHeard.has(seat)) return undefined;
-  return `${seat} votes again, but some validators do not hear it yet. If that lasts, see status.unreachablePeers.`;
+function whyNotWidelyHeard({ now }: Facts, chain: Chain, lock: DisruptionLock, seat: string, holder: Identity) {
+  const hasReturned = holder.pod?.uid !== lock.podUid && !isGivenUp(holder) && chain.voting.get(seat) === "yes";
+  const [deaf] = hasReturned && now - lock.acquiredAt < recoveryTimeoutMs ? chain.missingWitnesses(seat) : [];
+  return deaf && `${seat} votes again, but ${deaf} does not hear it yet. If that lasts, see the logs of both.`;
 }
 
 /** Whether a restart has yet to create its pod. Only that pod's silence halts a rollout (`haltedBy`). */

@@ -18,7 +18,6 @@ import { waitForAbort } from "../operator/kube/clock.ts";
 import { gatewayName } from "../operator/objects/names.ts";
 import type { Programs } from "./bundled-programs.ts";
 import { claimClusterDirectory, type EmbeddedCluster, openEmbeddedCluster } from "./embedded-cluster.ts";
-import { limitHeapGrowth } from "./heap-growth.ts";
 import { openSwarmView, type SwarmObserver, type SwarmView } from "./live-swarm-state.ts";
 import { readStartFile } from "./read-start-file.ts";
 import { type DemoPlan, planDemo, runDemo } from "./region-outage-demo.ts";
@@ -50,7 +49,7 @@ interface RunOptions extends StartOptions {
 
 /** Runs until the work is done or `stopping` aborts, and returns the exit code. */
 export async function runDevnet(options: StartOptions, programs: Programs, stopping: AbortSignal): Promise<number> {
-  limitHeapGrowth();
+  paceHeapGrowth();
   if (options.banks !== undefined) return startConsortium({ ...options, banks: options.banks }, programs, stopping);
   if (!existsSync(options.file)) return usageError(`${options.file} cannot be read. Name a manifest with --file.`);
   const parsed = readStartFile(options.file);

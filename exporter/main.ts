@@ -73,6 +73,6 @@ async function run({ config, reload }: Invocation<ExporterConfig>, { log, signal
 await runService({
   configure: fromConfigFile(exporterProgram),
   log: ({ config }) => ({ fields: config.link ? { link: config.link.name } : { export: config.name } }),
-  heapGrowthPercent: 50,
+  maxHeapGrowthPercent: 50,
   run,
 });

@@ -67,6 +67,6 @@ await runService({
   log: ({ config }) => ({ level: config.log.level, fields: { name: "gateway" } }),
   // Under a pod's memory limit V8 would mark the whole heap once a second, for a fifth of a busy gateway's CPU.
   // With 120, a busy one passes 400 MB.
-  heapGrowthPercent: 90,
+  maxHeapGrowthPercent: 90,
   run,
 });

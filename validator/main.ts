@@ -457,7 +457,7 @@ export function main({ config: adapt = (config) => config, network }: Compositio
     log: ({ config }) => ({ level: adapt(config).log.level, fields: { seat: config.seat } }),
     // Buffers count as growth, and a validator frees batches as fast as they come. With 100, full collections take a
     // tenth of a busy one's CPU time, for 25 MB less memory.
-    heapGrowthPercent: 200,
+    maxHeapGrowthPercent: 200,
     onCrash: markSuspectFile,
     async run({ config, reload }, { log, stopping, crash }) {
       const closers: Closer[] = [];

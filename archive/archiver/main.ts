@@ -51,6 +51,6 @@ await runService({
   configure: fromConfigFile(archiverProgram),
   log: ({ config }) => ({ level: config.log.level, fields: { seat: "archiver" } }),
   // A round's buffers count as growth. With less room, each round under load would end in a full collection.
-  heapGrowthPercent: 200,
+  maxHeapGrowthPercent: 200,
   run,
 });

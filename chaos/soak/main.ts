@@ -8,8 +8,8 @@ import { parseDuration } from "../../cli/chaos/experiment/duration.ts";
 import { stopSignal } from "../../cli/client/stop-signal.ts";
 import { isClusterSelected } from "../../cli/cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../../cli/output/exit-codes.ts";
-import { limitHeapGrowth } from "../../devnet/heap-growth.ts";
 import { acquireLock } from "../../devnet/lock-file.ts";
+import { paceHeapGrowth } from "../../lib/service/heap-growth.ts";
 import { hostSpeed } from "../../lib/testing/cpu-speed.ts";
 import { messageOf } from "../../operator/kube/api-client.ts";
 import { operationNames } from "./banks/load.ts";
@@ -151,7 +151,7 @@ async function run(options: Options): Promise<ExitCode> {
   if (record.now() < plan.wantedMs || !record.get("audit")?.isFinal) {
     // The banks' patience is scaled by it, so it is measured before a swarm starts.
     hostSpeed();
-    limitHeapGrowth();
+    paceHeapGrowth();
     const signal = stopSignal();
     const stretch = { directory, database, record, access, image, rate, pauseMs: options.pause ?? 45_000 };
     await runStretch({ ...stretch, onProgress, onReport: report, signal }).catch((error) => {

@@ -1,8 +1,8 @@
 /** The life of every server's process: its settings, its log, its signals and its exit. */
-import { setFlagsFromString } from "node:v8";
 import type { Logger } from "pino";
 import { applyKeyExchangePolicy } from "../net/key-exchange.ts";
 import { ExitError, exitCodes, UsageError } from "./exit.ts";
+import { paceHeapGrowth } from "./heap-growth.ts";
 import { createLogger, type LogOptions } from "./log.ts";
 
 /** What a running program gets from its process. */
@@ -22,8 +22,8 @@ export interface ServiceOptions<Settings> {
   readonly log: (settings: Settings) => LogOptions;
   /** Serves until it is asked to stop, and resolves once it has drained. Throws an `ExitError` to choose the code. */
   readonly run: (settings: Settings, service: Service) => Promise<void>;
-  /** Growth of the heap between full collections. V8's own choice is up to 300, and far less under a memory limit. */
-  readonly heapGrowthPercent?: number;
+  /** Growth of the heap between full collections while the program is busy (`heap-growth.ts`). Default: V8's choice. */
+  readonly maxHeapGrowthPercent?: number;
   /** Whether a rejection that nothing handles is only logged. By default it ends the process. */
   readonly survivesRejections?: boolean;
   /** Runs before the process ends for an unforeseen error. */
@@ -41,7 +41,7 @@ export async function runService<Settings>(options: ServiceOptions<Settings>): P
   } catch (error) {
     return printAndExit(error instanceof ExitError ? error : new UsageError(describe(error).error));
   }
-  if (options.heapGrowthPercent) setFlagsFromString(`--heap-growing-percent=${options.heapGrowthPercent}`);
+  if (options.maxHeapGrowthPercent) paceHeapGrowth(options.maxHeapGrowthPercent);
 
   const crash = (error: unknown) => reportAndExit(error, log, options.onCrash);
   const survive = (error: unknown) => log.error(describe(error), "unhandled-error");

@@ -100,11 +100,12 @@ export function buildSwarmReport(
   const newest = Math.max(0, ...[...live.values()].map(({ height }) => height));
   const degraded = new Set([...live.values()].flatMap(({ degradedRegions }) => degradedRegions));
   const names = new Set([...(spec?.regions ?? []).map((region) => region.name), ...seats.map(({ region }) => region)]);
-  const required = requiredRegions
-    ? Object.fromEntries(requiredRegions.map((region) => [region.name, region.power]))
-    : status.chainId === ""
+  // A chain's status leaves out the requirement that its only region signs.
+  const ofChain = requiredRegions ?? seats.map(({ region }) => ({ name: region, power: 1 }));
+  const required =
+    status.chainId === ""
       ? spec?.consensus.coverage.requiredRegions
-      : Object.fromEntries(seats.map(({ region }) => [region, 1]));
+      : Object.fromEntries(ofChain.map((region) => [region.name, region.power]));
   const regions = [...names].map((region): RegionReport => {
     const here = seats.filter((seat) => seat.region === region);
     return {

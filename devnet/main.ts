@@ -13,6 +13,7 @@ import { followLinkAges, type LinkAge } from "../cli/live/link-ages.ts";
 import { type LiveStats, startLiveStats } from "../cli/live/live-stats.ts";
 import { bold, cyan, dim, green, red, table, yellow } from "../cli/output/terminal-formatting.ts";
 import type { Manifest } from "../cli/swarms/read-manifest-files.ts";
+import { paceHeapGrowth } from "../lib/service/heap-growth.ts";
 import type { ValidatorSwarm } from "../operator/api/validator-swarm.ts";
 import { waitForAbort } from "../operator/kube/clock.ts";
 import { gatewayName } from "../operator/objects/names.ts";

@@ -3,7 +3,7 @@
  * of its CPU time. A quiet one would fill the same room with garbage, slowly, and the operating system would never get
  * it back. V8's own choice is up to 300 percent, and far less under a memory limit, whatever that costs.
  */
-import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from "node:perf_hooks";
+import { constants, PerformanceObserver } from "node:perf_hooks";
 import { setFlagsFromString } from "node:v8";
 
 export const leastGrowthPercent = 30;
@@ -29,7 +29,7 @@ export function paceHeapGrowth(most = leastGrowthPercent): void {
   if (most <= leastGrowthPercent) return;
   new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
-      if ((Object(entry).detail as NodeGCPerformanceDetail).kind !== constants.NODE_PERFORMANCE_GC_MAJOR) continue;
+      if (Object(entry).detail.kind !== constants.NODE_PERFORMANCE_GC_MAJOR) continue;
       [governing, set] = [set, nextGrowthPercent(governing, entry.startTime - collectedAt, most)];
       collectedAt = entry.startTime;
       if (set !== governing) apply(set);

@@ -33,8 +33,10 @@ export interface Shards extends AsyncDisposable {
   readonly add: (name: string, spec?: object) => Promise<Swarm>;
   /** Returns the document that `add` applies. */
   readonly manifest: (name: string, spec?: object) => object;
-  /** Has the hub's governance name the shard's present chain, and waits for packets in both directions. */
+  /** Has the hub's governance name a new shard's chain, and waits for packets in both directions. */
   readonly open: (name: string) => Promise<void>;
+  /** Links all chains again after a restore, with `swarm link renew`. */
+  readonly renew: () => Promise<void>;
   /** Restores a chain from a SwarmCheckpoint as the swarm `next`, and deletes the former swarm. Nothing is linked again. */
   readonly restore: (chain: string, checkpoint: string, next: string) => Promise<Swarm>;
   /** Returns what `set-link` needs to name this chain. */
@@ -101,6 +103,11 @@ function shardsOf(hub: Swarm, shared: object): Shards {
       await chain(name).waitForStatus(`packets on ${name}`, ({ link }) =>
         [link?.toHub, link?.fromHub].every((direction) => direction?.state === "Current"),
       );
+    },
+    async renew() {
+      const { save, run } = commandLine(hub.cluster);
+      save("governor.hex", governorSeed);
+      await run(`swarm link renew ${chain(hubName).name} --sign governor.hex`);
     },
     [Symbol.asyncDispose]: hub.close,
   };

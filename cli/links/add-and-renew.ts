@@ -83,7 +83,7 @@ async function waive(steps: Steps, swarm: string, name: string | undefined): Pro
   const link = findLink(family.hub.links, name);
   if (!link || link.retired) return failed(exitCodes.notFound, `${swarm} has no open link ${name}.`);
   const isDone = ({ links }: ChainView) => !awaitsWord(links, findLink(links, name) ?? link);
-  const action = { kind: "set-link", name, peer: link.peer, assumeNothingLost: true } as const;
+  const action = { kind: "set-link", name, assumeNothingLost: true } as const;
   return isDone(family.hub) ? done : govern(steps, family.hub, action, isDone);
 }
 

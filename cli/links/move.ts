@@ -13,12 +13,12 @@ import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { applyManifest } from "../client/apply-manifest.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { listObjects, noSignal } from "../cluster/api-reads.ts";
+import { callOptions } from "../cluster/quorum-reader.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import type { ApproveOptions } from "../governance/proposals.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { type Bank, type ChainView, type Family, findLostMoves, findMissingZones, findObstacles } from "./findings.ts";
-import { callOptions } from "./read-chains.ts";
 import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
 
 export interface MoveOptions extends ApproveOptions {

@@ -90,7 +90,7 @@ test("a restored sender that has no packet for the trusted epoch is named as the
   const { chains, lies, run } = setUp();
   chains.checkpoint("hub")();
   lies["hub"] = { getPacket: () => Promise.reject(new Error("unavailable")) };
-  await expect(run(500)).rejects.toThrow("after a restore, set-link");
+  await expect(run(500)).rejects.toThrow("after a restore, run swarm link renew");
 });
 
 test("one validator cannot make a stale link look current", () => {

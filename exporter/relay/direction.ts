@@ -31,7 +31,7 @@ const settleMs = 2_000;
 /** How often the receiver is read while nothing is due, ms. */
 const idleReadMs = 2_000;
 
-const notOpened = "the link is not opened yet: the hub's governance has to propose set-link";
+const notOpened = "the link is not opened yet: run swarm link add";
 
 const readEnd = (ask: Ask, name: string) =>
   ask(async (source, options) => {
@@ -75,7 +75,7 @@ async function explain({ sender, name }: DirectionOptions, { peer }: Link, error
   const { link, chainId } = await readEnd(sender, name);
   if (!link) throw new Error(notOpened);
   if (chainId === peer.chainId) throw error;
-  throw new Error(`the sender is chain ${chainId}; after a restore, set-link at the receiver has to name it`);
+  throw new Error(`the sender is chain ${chainId}; after a restore, run swarm link renew`);
 }
 
 function lacksPages(end: End, { pages }: Fetched): boolean {

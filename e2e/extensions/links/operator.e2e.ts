@@ -69,14 +69,15 @@ scenario("a restored shard and a restored hub are linked again", async () => {
   await Promise.all(["hub", "p1"].map((name) => takeCheckpoint(swarms.chain(name), `of-${name}`)));
 
   const p1 = await swarms.restore("p1", "of-p1", "p1b");
-  await swarms.open("p1");
+  await swarms.renew();
   await eventually(async () => expect((await p1.validator(0).settlement.getDirectory({})).awaitsHub).toBe(false));
 
   await swarms.restore("hub", "of-hub", "hub2");
   await eventually(() => expect(linked(p1)?.reason).toBe("HubMissing"));
-  await swarms.govern("p1", { kind: "set-link", name: "p1", peer: await swarms.peer("hub") });
-  await p1.patchSpec({ links: [{ name: "p1", hub: { swarm: "hub2" } }] });
-  await swarms.open("p1");
+  const byHand = { kind: "set-link", name: "p1", peer: await swarms.peer("hub") };
+  await expect(swarms.govern("p1", byHand)).rejects.toThrow("Run: swarm link renew");
+  await swarms.renew();
+  await swarms.govern("hub", { kind: "set-link", name: "p1", credit: { EUR: 5_000 } });
   await fund("after");
   await eventually(async () => expect(await balance(p1)).toBe(25_000_000_001n));
 });

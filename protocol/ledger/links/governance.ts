@@ -47,11 +47,13 @@ const maxAnchorLeadMs = 300_000;
 
 function setLink(
   state: ChainState,
-  { name, peer, credit, assumeNothingLost }: SetLink,
+  { name, peer: named, credit, assumeNothingLost }: SetLink,
   { time, isRestored }: ActionContext,
 ): ActionResult {
   const { links = noLinks } = state;
   if (links.shard && name !== links.shard) return refuse(`this shard has only the link ${links.shard}`);
+  const peer = named ?? openLinks(links).find((link) => link.name === name)?.peer;
+  if (!peer) return refuse(`there is no open link ${name}`);
   if (peer.chainId === state.chainId) return refuse("a chain cannot be linked to itself");
   if (peer.time > time + maxAnchorLeadMs) return refuse("the anchor is dated in the future");
   const other = openLinks(links).find((link) => link.name !== name && link.peer.chainId === peer.chainId);

@@ -184,6 +184,14 @@ describe("hostile packets", () => {
     expect(checkMessage(packet.bytes.with(-1, packet.bytes.at(-1)! ^ 1)).kind).toBe("refused");
   });
 
+  test("a set-link without a chain changes the credit of an open link, and nothing else", () => {
+    const { linked } = paidAndSwept();
+    const [before, ...others] = linked.ledger("hub").state.links!.all;
+    expect(linked.govern("hub", { kind: "set-link", name: "p", credit: { EUR: 8_000 } })).toBe("");
+    expect(linked.ledger("hub").state.links!.all).toEqual([{ ...before, credit: { EUR: 8_000 } }, ...others]);
+    expect(linked.govern("hub", { kind: "set-link", name: "r", credit: { EUR: 1 } })).toBe("there is no open link r");
+  });
+
   test("one that is replayed, misaddressed or signed by others says so, and changes nothing", () => {
     const { linked, packet } = paidAndSwept();
     expect(linked.execute("hub", [packet, packet])).toEqual(["packet-taken", "packet-stale"]);

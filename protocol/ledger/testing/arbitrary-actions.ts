@@ -191,6 +191,7 @@ const fieldsOf: Readonly<Record<Action["kind"], Fields>> = {
   "cancel-changes": { bic: maybe(bic), controls: one(Object.keys(eachControl)) },
   "set-link": {
     name: one("p", "q"),
+    peer: maybe(one(true)),
     credit: maybe(fc.record({ EUR: amount })),
     assumeNothingLost: maybe(one(true)),
   },
@@ -222,7 +223,7 @@ function draftsOf(kind: string, fields: Fields): fc.Arbitrary<Draft> {
   return fc.record(fields).map((values) => {
     const document = JSON.parse(JSON.stringify({ kind, ...values }));
     const draft: Draft = (linked) => {
-      if (kind === "set-link") return { ...document, peer: linked.peer(document.name) };
+      if (kind === "set-link" && document.peer) return { ...document, peer: linked.peer(document.name) };
       if (kind !== "set-governance" && kind !== "change-site") return document;
       const keys: string[] = [document.keys ?? document.owner ?? []].flat();
       return { ...document, proofs: keys.map((each) => keyProofOf(linked.chain("hub").chainId, each)) };

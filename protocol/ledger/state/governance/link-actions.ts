@@ -10,7 +10,8 @@ const assumeNothingLost = z.literal(true).optional();
 const setLink = z.strictObject({
   kind: z.literal("set-link"),
   name: shardNameSchema,
-  peer: peerSchema,
+  /** The chain to trust. Without it an open link trusts what it does, however long the proposal has waited. */
+  peer: peerSchema.optional(),
   /** Minor units that the shard may take out beyond what it was given. At least its banks' debit caps. */
   credit: z.record(accountSchema.shape.currency, z.int().nonnegative()).optional(),
   assumeNothingLost,
@@ -36,7 +37,8 @@ export type SetHome = z.output<typeof setHome>;
 export const linkRows = {
   "set-link": {
     signer: "governance",
-    summary: ({ name, peer }: SetLink) => `Trust chain ${peer.chainId.slice(0, 16)} on the link ${name}`,
+    summary: ({ name, peer }: SetLink) =>
+      peer ? `Trust chain ${peer.chainId.slice(0, 16)} on the link ${name}` : `Change the link ${name}`,
   },
   "retire-link": { signer: "governance", summary: ({ name }: RetireLink) => `Retire the shard ${name}` },
   "set-home": {

@@ -31,9 +31,15 @@ export interface ChangeOptions {
 
 const usageError = (reason: string) => failed(exitCodes.usage, reason);
 
+/** Whether a link may trust another chain depends on the hub and all its shards, and a ledger sees only itself. */
+const uncheckedLink = usageError(
+  "trusting: Replacing a link's chain unchecked could credit money twice. Run: swarm link renew HUB --sign KEY",
+);
+
 /** Reads the change that a command line names: `admit CARD`, `expel SITE`, `cancel ID`, or a file. */
 export function readProposedChange(words: readonly string[], options: ChangeOptions): Change {
   const change = readNamedChange(words, options);
+  if (change.kind === "change" && change.action.kind === "set-link" && change.action.trusting) return uncheckedLink;
   return change.kind === "change" && options.proof ? withProofs(change.action, options.proof) : change;
 }
 

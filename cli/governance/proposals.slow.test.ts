@@ -370,3 +370,9 @@ test("an owner approves exported validator keys offline, and no other key does",
     value: { chainId, role: "owner", action: { kind: "approve-keys", site: "quickstart", keys: [pair] } },
   });
 });
+
+test("a written set-link cannot replace a link's chain", async () => {
+  writeFileSync(file("link.yaml"), JSON.stringify({ kind: "set-link", name: "p1", trusting: chainId }));
+  const ended = await propose("-f", file("link.yaml"), "--export");
+  expect(ended).toMatchObject({ code: 2, out: "", err: expect.stringContaining("Run: swarm link renew") });
+});

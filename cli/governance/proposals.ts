@@ -11,7 +11,6 @@ import { governorsDigest } from "../../protocol/ledger/state/governance/state.ts
 import { buildProposalTransaction, proposalId, shortId } from "../../protocol/ledger/state/governance/transaction.ts";
 import { readInput } from "../client/read-file.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
-import { QuorumReader } from "../cluster/quorum-reader.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
@@ -19,7 +18,6 @@ import { type ChangeOptions, readProposedChange } from "./change-document.ts";
 import { describeProposal, nameOfKey } from "./describe-proposal.ts";
 import { signWithKeys } from "./sign-with-keys.ts";
 import { type Chain, readChain, submitTransaction } from "./submit-transaction.ts";
-import { checkWrittenLink } from "./written-link.ts";
 
 export interface ApproveOptions {
   /** Key files, or names of keys in devices. Without any the proposal is only shown. */
@@ -57,9 +55,6 @@ export async function propose(
 ): Promise<ExitCode> {
   const change = readProposedChange(words, options);
   if (change.kind === "failed") return output.fail(change.code, change.reason);
-  using reader = new QuorumReader(cluster);
-  const refusal = await checkWrittenLink(change.action, () => reader.links(name));
-  if (refusal) return output.fail(refusal.code, refusal.reason);
   return proposeAction(cluster, name, change.action, options, output);
 }
 

@@ -18,6 +18,7 @@ import type { Output } from "../output/output.ts";
 import { applyManifests } from "../swarms/apply.ts";
 import { sendOrder, swarmReader } from "../swarms/lifecycle.ts";
 import { type ReadManifests, readManifests } from "../swarms/read-manifest-files.ts";
+import { ensureCheckpoint } from "./checkpoints.ts";
 import {
   awaitedAgain,
   awaitsPackets,
@@ -83,7 +84,7 @@ async function waive(steps: Steps, swarm: string, name: string | undefined): Pro
   const link = findLink(family.hub.links, name);
   if (!link || link.retired) return failed(exitCodes.notFound, `${swarm} has no open link ${name}.`);
   const isDone = ({ links }: ChainView) => !awaitsWord(links, findLink(links, name) ?? link);
-  const action = { kind: "set-link", name, assumeNothingLost: true } as const;
+  const action = { kind: "set-link", name, trusting: link.peer.chainId, assumeNothingLost: true } as const;
   return isDone(family.hub) ? done : govern(steps, family.hub, action, isDone);
 }
 
@@ -172,6 +173,11 @@ async function renewTrust(steps: Steps, name: string, receiver: ChainView, sende
   const reason = renewalOf(receiver, sender, Date.now());
   if (reason === "") return done;
   steps.output.error(`${receiver.name} has to trust ${sender.name}: ${reason}.`);
+  const trusting = endAt(receiver, sender)?.peer.chainId;
+  // Only a restore of the trusted chain can ever take its place, so one that cannot be restored would be a dead end.
+  const isNewRestore = sender.restores.length > 0 && trusting !== sender.chainId;
+  const restorable = isNewRestore ? await ensureCheckpoint(steps, sender, 0, "link") : done;
+  if (restorable.kind === "failed") return restorable;
   const trusted = await until(steps, async () => {
     const found = await loadTrust(() => ({ kind: "found", cluster: steps.cluster }), { swarm: sender.swarm });
     if (found.kind === "failed") return found;
@@ -180,7 +186,12 @@ async function renewTrust(steps: Steps, name: string, receiver: ChainView, sende
     return isCurrent ? found : waiting(`a current anchor of swarm ${sender.swarm}`);
   });
   if (trusted.kind === "failed") return trusted;
-  const action = { kind: "set-link", name, peer: peerOf(trusted.genesis.anchor) } as const;
+  const action = {
+    kind: "set-link",
+    name,
+    peer: peerOf(trusted.genesis.anchor),
+    ...(trusting && { trusting }),
+  } as const;
   return govern(steps, receiver, action, (now) => renewalOf(now, sender, Date.now()) === "");
 }
 

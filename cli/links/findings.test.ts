@@ -9,6 +9,7 @@ import { banksAt, bicOf, LinkedChains } from "../../protocol/ledger/testing/link
 import { payOn, stepMove } from "../../protocol/ledger/testing/linked-payments.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { linkShards, shardSpec } from "./add-and-renew.ts";
+import { protectedHeight } from "./checkpoints.ts";
 import {
   awaitsPackets,
   type ChainView,
@@ -20,7 +21,7 @@ import {
   findObstacles,
   renewalOf,
 } from "./findings.ts";
-import { finishMove, protectedHeight } from "./move.ts";
+import { finishMove } from "./move.ts";
 import { buildAudit, verdictOf } from "./reports.ts";
 import { findTies } from "./retire.ts";
 import type { Steps } from "./steps.ts";

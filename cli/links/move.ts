@@ -1,24 +1,17 @@
 /** `swarm link move`. Each step is derived from the chains' state, so that a second run continues the first. */
-import { apiVersion, parseStored } from "../../operator/api/common.ts";
-import { checkpointDestination, type Destination, destination } from "../../operator/api/spec/storage.ts";
-import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
-import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
-import type { JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
-import { isInPlace } from "../../operator/plan/checkpoints/destination.ts";
 import { checkMoveEnd } from "../../protocol/ledger/links/move-end.ts";
 import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { findLink } from "../../protocol/ledger/state/links/state.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
-import { applyManifest } from "../client/apply-manifest.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
-import { listObjects, noSignal } from "../cluster/api-reads.ts";
-import { callOptions } from "../cluster/quorum-reader.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import type { ApproveOptions } from "../governance/proposals.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
+import { ensureCheckpoint, findStore } from "./checkpoints.ts";
 import { type Bank, type ChainView, type Family, findLostMoves, findMissingZones, findObstacles } from "./findings.ts";
+import { callOptions } from "./read-chains.ts";
 import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
 
 export interface MoveOptions extends ApproveOptions {
@@ -26,9 +19,6 @@ export interface MoveOptions extends ApproveOptions {
   readonly to: string;
   readonly rejectWaiting?: boolean;
 }
-
-/** A checkpoint is served once later headers prove it. Each attempt that finds an older one waits four times as long. */
-const provingBlocks = (attempt: number) => 6 * 4 ** attempt;
 
 const banksAt = ({ banks }: ChainView, bics: readonly string[]) => banks.filter(({ bic }) => bics.includes(bic));
 const indexAt = ({ banks }: ChainView, bic: string) => banks.findIndex((bank) => bank.bic === bic);
@@ -150,7 +140,7 @@ export async function finishMove(steps: Steps, family: Family, bics: string[], t
   const taken = await Promise.all(
     [...heights].map(([name, height]) => {
       const chain = chainNamed(family, name);
-      return chain ? ensureCheckpoint(steps, chain, height) : unreadable(family, name);
+      return chain ? ensureCheckpoint(steps, chain, height, "move") : unreadable(family, name);
     }),
   );
   const failure = taken.find(({ kind }) => kind === "failed");
@@ -166,56 +156,4 @@ function awaitRecovery(hub: ChainView) {
   if (lost.length === 0) return waiting("the links to recover from the restore (see swarm link status)");
   const advice = "Run swarm link move for those, and then this command again.";
   return failed(exitCodes.refused, `No move ends until the hub has all that it lost: ${lost.join(", ")}. ${advice}`);
-}
-
-async function findStore({ cluster }: Steps, swarm: string) {
-  const read = await readSpec(cluster, swarm);
-  if (read.kind === "failed") return read;
-  const place = checkpointDestination(read.spec);
-  if (place) return { kind: "store", place } as const;
-  return failed(exitCodes.refused, `Swarm ${swarm} has no store for the move's checkpoint. Set spec.checkpoints.`);
-}
-
-/**
- * Returns the height up to which a SwarmCheckpoint protects the chain; undefined if it does not. `store`: the swarm's
- * present one. A store that the swarm has left may be emptied at any time.
- */
-export function protectedHeight(object: JsonRecord, chainId: string, store: Destination): number | undefined {
-  const status = readCheckpointStatus(object["status"]);
-  if (status?.chainId !== chainId || !status.verification) return undefined;
-  const own = parseStored(destination, Object(object["spec"]).destination).data;
-  return isInPlace({ destination: own ?? store, status }) ? status.height : undefined;
-}
-
-/** Resolves once the chain has a verified checkpoint at or above the height. */
-async function ensureCheckpoint(steps: Steps, { swarm, chainId }: ChainView, height: number): Promise<Outcome> {
-  const { cluster, reader } = steps;
-  let attempt = 0;
-  return until(steps, async () => {
-    const store = await findStore(steps, swarm);
-    if (store.kind === "failed") return store;
-    const listed = await listObjects(cluster, swarmCheckpoints);
-    if (listed.kind === "failed") return listed;
-    if (listed.objects.some((each) => (protectedHeight(each, chainId, store.place) ?? -1) >= height)) return done;
-    const all = new Map(listed.objects.map(({ metadata, status }) => [metadata.name, readCheckpointStatus(status)]));
-    const due = height + provingBlocks(attempt);
-    const name = `move-${chainId.slice(0, 8)}-${due}`;
-    const own = all.get(name);
-    const stalled = own?.conditions.find(({ type, status }) => type === "Stalled" && status === "True");
-    if (stalled)
-      return failed(exitCodes.failed, `${stalled.message} Delete the SwarmCheckpoint ${name}, and try again.`);
-    if (own?.verification) attempt++;
-    if (all.has(name)) return waiting(`the checkpoint ${name} of swarm ${swarm} to be verified`);
-    const reached = await reader.ask(swarm, async (settlement) => {
-      await settlement.requestBlocks({}, callOptions);
-      return (await settlement.getLinks({}, callOptions)).height >= due;
-    });
-    if (reached.kind === "failed") return reached;
-    if (reached.answer) {
-      const text = JSON.stringify({ apiVersion, kind: swarmCheckpoints.kind, metadata: { name }, spec: { swarm } });
-      const applied = await applyManifest(cluster.api, cluster.namespace, name, text, noSignal, swarmCheckpoints);
-      if (applied.kind === "refused") return failed(exitCodes.refused, applied.problems.join("\n"));
-    }
-    return waiting(`swarm ${swarm} to prove its checkpoint, at height ${due}`);
-  });
 }

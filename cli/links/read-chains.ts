@@ -1,27 +1,81 @@
-/** Reads a hub and its shards from their validators. */
+/** Reads a hub and its shards from their validators. An answer counts if more than a third of them give it. */
 import { hash } from "node:crypto";
-import type { SettlementClient } from "../../client/connect.ts";
+import type { Connection, SettlementClient } from "../../client/connect.ts";
+import { believedReplies } from "../../client/trust.ts";
+import { sleep } from "../../lib/async/sleep.ts";
 import { tryParseJson } from "../../lib/json.ts";
 import { linkOf } from "../../operator/api/spec/links.ts";
 import { configMaps, validatorSwarms } from "../../operator/kube/kinds.ts";
 import { textAt } from "../../operator/kube/object-types-and-accessors.ts";
 import { type RestorePoint, restorePointSchema } from "../../protocol/ledger/state/genesis.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
-import { findLink, openLinks } from "../../protocol/ledger/state/links/state.ts";
+import { findLink, linksSchema, openLinks } from "../../protocol/ledger/state/links/state.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
-import { listObjects } from "../cluster/api-reads.ts";
-import { callOptions, QuorumReader } from "../cluster/quorum-reader.ts";
+import { listObjects, noSignal } from "../cluster/api-reads.ts";
+import type { ClusterAccess } from "../cluster/select-api-server.ts";
+import { connectValidators, trustIn } from "../cluster/validator-client.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { type ChainView, continues, endAt, type Family } from "./findings.ts";
 
-export class ChainReader extends QuorumReader {
+export const callOptions = { timeoutMs: 5_000 };
+/** Validators differ for a moment after each block. */
+const agreement = { attempts: 20, pauseMs: 100 };
+
+export class ChainReader implements Disposable {
+  private readonly cluster: ClusterAccess;
+  private readonly connected = new Map<string, readonly Connection[]>();
+
+  constructor(cluster: ClusterAccess) {
+    this.cluster = cluster;
+  }
+
+  /** Returns the answer on which a swarm's validators agree. `identity`: the part that must match; default: all. */
+  async ask<Answer>(
+    swarm: string,
+    call: (settlement: SettlementClient) => Promise<Answer>,
+    identity: (answer: Answer) => unknown = (answer) => answer,
+  ): Promise<{ readonly kind: "agreed"; readonly answer: Answer } | Failed> {
+    if (!this.connected.has(swarm)) {
+      const found = await connectValidators(() => ({ kind: "found", cluster: this.cluster }), { swarm });
+      // The hint at its end names an option that these commands lack.
+      if (found.kind === "failed") return failed(found.code, found.reason.replace(/ You can name .*$/, ""));
+      this.connected.set(swarm, found.validators);
+    }
+    const validators = this.connected.get(swarm) ?? [];
+    const trust = trustIn(validators);
+    let cause = "their answers differ";
+    for (let attempt = 0; attempt < agreement.attempts; attempt++) {
+      const results = await Promise.allSettled(
+        validators.map(async ({ url, settlement }) => {
+          const answer = await call(settlement);
+          return { seat: url, identity: JSON.stringify(identity(answer)), answer };
+        }),
+      );
+      const replies = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+      const [believed] = believedReplies(trust, replies);
+      if (believed) return { kind: "agreed", answer: believed.answer };
+      cause = results.find((result) => result.status === "rejected")?.reason.message ?? cause;
+      if (replies.length <= trust.faultPower) break;
+      await sleep(agreement.pauseMs, noSignal);
+    }
+    // The pods may have been replaced.
+    this.disconnect(swarm);
+    return failed(exitCodes.unreachable, `Too few validators of swarm ${swarm} gave the same answer: ${cause}.`);
+  }
+
   /** `name`: `hub`, or the shard's. */
   async chain(name: string, swarm: string): Promise<ChainView | Failed> {
-    const linked = await this.links(swarm);
+    const linked = await this.ask(
+      swarm,
+      (settlement) => settlement.getLinks({ withTotals: true }, callOptions),
+      ({ chainId, links }) => [chainId, links],
+    );
     if (linked.kind === "failed") return linked;
     const listed = await this.ask(swarm, readDirectory);
     if (listed.kind === "failed") return listed;
-    const { chainId, links } = linked;
+    const { chainId, links: text } = linked.answer;
+    const links = linksSchema.safeParse(tryParseJson(text)).data;
+    if (text !== "" && !links) return failed(exitCodes.failed, `This release cannot read the links of swarm ${swarm}.`);
     const { banks, accounts, isRestored } = listed.answer;
     const restores = isRestored ? await this.restoresOf(chainId) : [];
     if ("kind" in restores) return restores;
@@ -71,6 +125,15 @@ export class ChainReader extends QuorumReader {
     const restores: RestorePoint[] = [];
     for (let point = pointOf(chainId); point; point = pointOf(point.chainId)) restores.push(point);
     return restores.length > 0 ? restores : failed(exitCodes.notFound, `No ConfigMap has the genesis of ${chainId}.`);
+  }
+
+  private disconnect(swarm: string): void {
+    for (const connection of this.connected.get(swarm) ?? []) connection.close();
+    this.connected.delete(swarm);
+  }
+
+  [Symbol.dispose](): void {
+    for (const swarm of this.connected.keys()) this.disconnect(swarm);
   }
 }
 

@@ -3,7 +3,6 @@ import type { DirectionStatus } from "../../client/relay-status.ts";
 import { homeOf, isMoving } from "../../protocol/ledger/state/links/homes.ts";
 import { hubName } from "../../protocol/ledger/state/links/peer.ts";
 import { waitsForHub } from "../../protocol/ledger/state/links/timing.ts";
-import { callOptions } from "../cluster/quorum-reader.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { money } from "../output/money.ts";
@@ -21,7 +20,7 @@ import {
   ownSuspensions,
 } from "./findings.ts";
 import type { Debt, LinkAuditResult, LinkStatusResult } from "./json-output-schemas.ts";
-import { ChainReader } from "./read-chains.ts";
+import { ChainReader, callOptions } from "./read-chains.ts";
 
 const titled = (...titles: readonly string[]) => titles.map((title) => ({ title }));
 

@@ -1,6 +1,7 @@
 /** The operator runs links: relayers, their status, and chains that are restored. */
 import { expect } from "vitest";
-import { configMaps } from "../../../operator/kube/kinds.ts";
+import { readCheckpointStatus } from "../../../operator/api/swarm-checkpoint.ts";
+import { configMaps, swarmCheckpoints } from "../../../operator/kube/kinds.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { startShards } from "../../../testkit/shards.ts";
 import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
@@ -58,6 +59,7 @@ scenario("a restored shard and a restored hub are linked again", async () => {
     replicas: 1,
     faultModel: "Crash",
     consensus: { checkpointInterval: 10, advanced: { idleInterval: 1_000 } },
+    checkpoints: { schedule: "0 0 1 1 *", destination: { pvc: {} } },
     gateway: { replicas: 0 },
     disruption: { allowSettlementPause: true },
   };
@@ -70,12 +72,14 @@ scenario("a restored shard and a restored hub are linked again", async () => {
 
   const p1 = await swarms.restore("p1", "of-p1", "p1b");
   await swarms.renew();
+  const checkpoints = (await p1.objects.list(swarmCheckpoints)).map(({ status }) => readCheckpointStatus(status));
+  expect(checkpoints.some((each) => each?.chainId === p1.status()?.chainId && each?.verification)).toBe(true);
   await eventually(async () => expect((await p1.validator(0).settlement.getDirectory({})).awaitsHub).toBe(false));
 
   await swarms.restore("hub", "of-hub", "hub2");
   await eventually(() => expect(linked(p1)?.reason).toBe("HubMissing"));
   const byHand = { kind: "set-link", name: "p1", peer: await swarms.peer("hub") };
-  await expect(swarms.govern("p1", byHand)).rejects.toThrow("Run: swarm link renew");
+  await expect(swarms.govern("p1", byHand)).rejects.toThrow("only swarm link renew replaces");
   await swarms.renew();
   await swarms.govern("hub", { kind: "set-link", name: "p1", credit: { EUR: 5_000 } });
   await fund("after");

@@ -47,7 +47,7 @@ const maxAnchorLeadMs = 300_000;
 
 function setLink(
   state: ChainState,
-  { name, peer: named, credit, assumeNothingLost }: SetLink,
+  { name, peer: named, trusting, credit, assumeNothingLost }: SetLink,
   { time, isRestored }: ActionContext,
 ): ActionResult {
   const { links = noLinks } = state;
@@ -60,6 +60,8 @@ function setLink(
   if (other) return refuse(`that chain is linked as ${other.name}`);
   const known = findLink(links, name);
   const old = known ?? newLink(name, peer);
+  if (old.peer.chainId !== (trusting ?? peer.chainId))
+    return refuse(`the link ${name} trusts chain ${old.peer.chainId}; only swarm link renew replaces a link's chain`);
   const isHub = !links.shard;
   // The restore may have lost this link, or its reopening.
   const mayHaveLost = isHub && isRestored && (!known || known.retired !== undefined);
@@ -69,7 +71,8 @@ function setLink(
   const isKnown = isSameChain && keepsKey;
   const link: Link = {
     ...old,
-    peer,
+    // By the new object, the block knows that it has to drop the link's packet.
+    peer: { ...peer },
     retired: undefined,
     credit: { ...old.credit, ...credit },
     outbox: { ...old.outbox, to: peer.chainId },

@@ -50,12 +50,12 @@ export function judgePacket(receiver: Receiver, message: PaymentMessage): Packet
   const { outbox } = packet;
   const { header } = packet.proof;
   if (outbox.to !== state.chainId || toHex(message.header.chainId) !== state.chainId)
-    return refuse(`it is for chain ${outbox.to}; after a restore, set-link has to name this one`);
+    return refuse(`it is for chain ${outbox.to}; after a restore, run swarm link renew`);
   const known = findLink(state.links, outbox.name);
   if (!known) return refuse(`there is no link ${outbox.name}`);
   if (known.retired) return refuse(`the shard ${known.name} is retired`);
   if (header.chainId !== known.peer.chainId)
-    return refuse(`it is from chain ${header.chainId}, which set-link has not named for ${known.name}`);
+    return refuse(`it is from chain ${header.chainId}, which ${known.name} does not trust; run swarm link renew`);
   if (header.rootHeight <= known.height) return stale(`the link has taken a packet of height ${known.height}`);
   if (receiver.served.has(known.name)) return stale("the link has taken a packet in this block");
   const trusted = verifyPacket(packet, known.peer, checks, time);

@@ -344,6 +344,31 @@ describe("other actions", () => {
     expect(linked.relay(from, to)).toBe("packet-refused");
   });
 
+  test("a shard's packet has no effect in the block that gives it up", () => {
+    const linked = start();
+    linked.execute("p");
+    const before = linked.ledger("hub").state.links!.all[0]!.height;
+    linked.execute("hub", [linked.packet("p", "hub")], [{ kind: "set-link", name: "p", assumeNothingLost: true }]);
+    expect(linked.ledger("hub").state.links!.all[0]!.height).toBe(before);
+    expect(linked.relay("p", "hub")).toBe("packet-taken");
+  });
+
+  test.each([
+    ["hub", "p"],
+    ["p", "hub"],
+  ])("%s replaces a link's chain only by an action that names the one that it trusts", (at, other) => {
+    const linked = start();
+    const refusal = expect.stringContaining("only swarm link renew replaces");
+    const former = linked.trust(at, other);
+    linked.checkpoint(other)();
+    const late = linked.trust(at, other);
+    expect(linked.govern(at, { kind: "set-link", name: "p", peer: late.peer })).toEqual(refusal);
+    linked.checkpoint(other)();
+    expect(linked.govern(at, linked.trust(at, other))).toBe("");
+    const { peer, ...waiver } = { ...former, assumeNothingLost: true } as const;
+    expect([former, late, waiver].map((action) => linked.govern(at, action))).toEqual([refusal, refusal, refusal]);
+  });
+
   test("governors are removed while a shard is out of reach only if they say so", () => {
     const linked = start();
     const governors = (...keys: string[]) => {

@@ -223,7 +223,7 @@ function draftsOf(kind: string, fields: Fields): fc.Arbitrary<Draft> {
   return fc.record(fields).map((values) => {
     const document = JSON.parse(JSON.stringify({ kind, ...values }));
     const draft: Draft = (linked) => {
-      if (kind === "set-link" && document.peer) return { ...document, peer: linked.peer(document.name) };
+      if (kind === "set-link" && document.peer) return { ...document, ...linked.trust("hub", document.name) };
       if (kind !== "set-governance" && kind !== "change-site") return document;
       const keys: string[] = [document.keys ?? document.owner ?? []].flat();
       return { ...document, proofs: keys.map((each) => keyProofOf(linked.chain("hub").chainId, each)) };

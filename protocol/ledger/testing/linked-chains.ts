@@ -117,9 +117,16 @@ export class LinkedChains {
     return () => void this.chains.set(name, createSignedChain(...point));
   }
 
+  /** Returns the action with which one end of a link names the other's present chain. */
+  trust(at: string, other: string) {
+    const name = at === hubName ? other : at;
+    const trusting = this.ledger(at).state.links?.all.find((link) => link.name === name)?.peer.chainId;
+    return { kind: "set-link", name, peer: this.peer(other), ...(trusting && { trusting }) } as const;
+  }
+
   /** Has both ends of a shard's link name each other's present chain. */
   relink(name: string): void {
-    this.govern(hubName, { kind: "set-link", name, peer: this.peer(name) });
-    this.govern(name, { kind: "set-link", name, peer: this.peer(hubName) });
+    this.govern(hubName, this.trust(hubName, name));
+    this.govern(name, this.trust(name, hubName));
   }
 }

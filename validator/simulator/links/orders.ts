@@ -232,7 +232,7 @@ class Order {
   }
 
   private link(end: string, other: string): void {
-    this.linked.govern(end, { kind: "set-link", name: end === hubName ? other : end, peer: this.linked.peer(other) });
+    this.linked.govern(end, this.linked.trust(end, other));
   }
 
   private relay(from: string, to: string): void {

@@ -29,7 +29,7 @@ export function createRelayer({ swarm, dice }: HostileWorld, from: End, to: End,
     const trusted = link()?.peer;
     const peer = from.anchor();
     if (trusted?.chainId !== peer.chainId || trusted.time + defaultTrustingPeriod <= peer.time)
-      to.demand(`trust ${name}`, { kind: "set-link", name, peer });
+      to.demand(`trust ${name}`, { kind: "set-link", name, peer, ...(trusted && { trusting: trusted.chainId }) });
   }
 
   function fetch(): Uint8Array | undefined {

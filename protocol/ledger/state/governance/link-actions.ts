@@ -10,8 +10,10 @@ const assumeNothingLost = z.literal(true).optional();
 const setLink = z.strictObject({
   kind: z.literal("set-link"),
   name: shardNameSchema,
-  /** The chain to trust. Without it an open link trusts what it does, however long the proposal has waited. */
+  /** The chain to trust. If absent, the link must be open, and keeps its chain. */
   peer: peerSchema.optional(),
+  /** The chain that the link must trust until now, so that a late approval undoes no newer decision. Needed to replace it. */
+  trusting: peerSchema.shape.chainId.optional(),
   /** Minor units that the shard may take out beyond what it was given. At least its banks' debit caps. */
   credit: z.record(accountSchema.shape.currency, z.int().nonnegative()).optional(),
   assumeNothingLost,

@@ -291,8 +291,9 @@ test("a webhook sees a shard's restore in that part of the cursor, and the feed 
   const restore = await it.backUp("p1");
   await pay("p1", 1);
   await until(() => uetrs().length === 1);
+  const trusting = it.swarm.chain("p1").validator.peer.chainId;
   await restore();
-  await it.swarm.govern({ kind: "set-link", name: "p1", peer: it.swarm.chain("p1").validator.peer });
+  await it.swarm.govern({ kind: "set-link", name: "p1", trusting, peer: it.swarm.chain("p1").validator.peer });
   await it.swarm.relay("hub", "p1");
   await it.swarm.relayAll();
   await it.restartPayee({ webhook: it.gateway.config.institutions.at(-1)!.webhook });

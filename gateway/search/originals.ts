@@ -264,7 +264,8 @@ async function findByScan(
  * may have one does not answer. It is sought in all homes that its sender has had.
  * A UETR or second reference is found at any age. Other references are sought on the
  * quoted date, and then among the newest payments. So is an id whose payment has another date or MsgId than quoted.
- * With a continuation, the result is undefined until the whole day or, without a date, the whole chain has been read.
+ * With a continuation, the result is undefined until the whole day has been read, or the whole chain if the quote has
+ * neither a date nor an id.
  */
 export async function findOriginals(
   scope: SearchScope,
@@ -339,10 +340,17 @@ async function findOnChain(scope: SearchScope, side: Side, quotes: readonly Quot
     const open = quotes.filter((quote) => isOpen(quote) && (date ? quote.date === date : quote.uetr === undefined));
     if (open.length === 0) continue;
     const span = date === undefined ? ([1, newest] as const) : heightsOfDay(scope, date);
-    const needed = open.filter((quote) => dayOf(quote) === date && (date || typeof found.get(quote) === "string"));
+    // What the ids have answered is not sought in the whole chain, which takes longer with every day of its age.
+    const isAnswered = (quote: Quote) =>
+      date === undefined &&
+      continuation !== undefined &&
+      (typeof found.get(quote) === "object" || idsOfQuote(scope, quote).some(({ reference }) => reference));
+    const needed = open.filter((quote) => dayOf(quote) === date && !isAnswered(quote));
     const scanned = await findByScan(scope, side, { date, span, quotes: open, needed }, continuation);
     if (scanned === undefined) return undefined;
-    for (const [at, quote] of open.entries()) found.set(quote, betterOf(quote, found.get(quote)!, scanned[at]!));
+    for (const [at, quote] of open.entries())
+      if (scanned[at] !== "forgotten" || !isAnswered(quote))
+        found.set(quote, betterOf(quote, found.get(quote)!, scanned[at]!));
   }
   const originals = quotes.map((quote) => found.get(quote)!);
   return side === "sent" ? lookUpAll(originals, (one) => behindCopy(scope, one)) : originals;

@@ -146,6 +146,9 @@ describe("a return", () => {
       while (answers.at(-1) === "503" && answers.length < 10) answers.push(await send(payee, document));
       expect([...new Set(answers)]).toEqual(["503", outcome]);
     }
+    const unknown = { transactionId: "NEVER" };
+    expect(await sendBack({ ...unknown, amount: "1.00" }), "the second reference needs no search").toBe("AG09");
+    expect(await send(payee, writeRecallAnswer(unknown, { time: now }, "RJCR"))).toBe("AG09");
   });
 
   test("keeps what it has read of many small blocks when an attempt's time is up", async () => {

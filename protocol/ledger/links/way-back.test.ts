@@ -498,8 +498,7 @@ describe("a hub that is restored to before its only shard", () => {
   ] as const)("takes nothing from that shard until it has lost the move too, if it %s", (_, shards, kind) => {
     const { linked, restoreShard } = restored(shards && [...shards]);
     const waiver = { name: "p", assumeNothingLost: true } as const;
-    const action = kind === "set-link" ? { kind, ...waiver, peer: linked.peer("p") } : kind && { kind, ...waiver };
-    if (action) expect(linked.govern("hub", action)).toBe("");
+    if (kind) expect(linked.govern("hub", { kind, ...waiver })).toBe("");
     expect(pay(linked, "hub", 0, 1, 30), "the resend").toBe("settled");
     relinkAll(linked);
     expect(receipts(linked)).toEqual(new Set(["packet-stale", "packet-refused"]));

@@ -52,7 +52,8 @@ export class LinkedChains {
   proof = (name: string) => proveHeight(this.ledger(name), this.ledger(name).executed.height, this.chain(name).now());
 
   add(name: string): void {
-    this.govern(hubName, this.create(name));
+    this.create(name);
+    this.govern(hubName, this.trust(hubName, name));
   }
 
   /** Starts a shard, and returns the action with which the hub links it. */

@@ -213,13 +213,15 @@ interface Pass {
   readonly quotes: readonly Quote[];
   /** Those of them for which a scan that can be continued reads the whole span. */
   readonly needed: readonly Quote[];
+  /** Those whose second reference the ledger does not know. Only the newest payments are read, for another agent's. */
+  readonly unknownIds: ReadonlySet<Quote>;
 }
 
 /** Returns each quote's payment among those in the blocks of a span, and the netted ones. One scan serves all. */
 async function findByScan(
   scope: SearchScope,
   side: Side,
-  { date, span, quotes, needed }: Pass,
+  { date, span, quotes, needed, unknownIds }: Pass,
   continuation?: Continuation,
 ) {
   const booksBySender = await lookUpAll([...Map.groupBy(quotes, ({ sender }) => sender)], ([sender, some]) =>
@@ -255,7 +257,7 @@ async function findByScan(
       quote,
       all.filter((one) => matches(quote, one)),
     );
-    return chosen ?? (isComplete && pruned < span[0] ? "none" : "forgotten");
+    return chosen ?? ((isComplete || unknownIds.has(quote)) && pruned < span[0] ? "none" : "forgotten");
   });
 }
 
@@ -340,17 +342,22 @@ async function findOnChain(scope: SearchScope, side: Side, quotes: readonly Quot
     const open = quotes.filter((quote) => isOpen(quote) && (date ? quote.date === date : quote.uetr === undefined));
     if (open.length === 0) continue;
     const span = date === undefined ? ([1, newest] as const) : heightsOfDay(scope, date);
-    // What the ids have answered is not sought in the whole chain, which takes longer with every day of its age.
-    const isAnswered = (quote: Quote) =>
-      date === undefined &&
-      continuation !== undefined &&
-      (typeof found.get(quote) === "object" || idsOfQuote(scope, quote).some(({ reference }) => reference));
-    const needed = open.filter((quote) => dayOf(quote) === date && !isAnswered(quote));
-    const scanned = await findByScan(scope, side, { date, span, quotes: open, needed }, continuation);
+    // An id that the ledger does not know is not sought in the whole chain, which takes longer with every day of its age.
+    const unknownIds = new Set(
+      open.filter(
+        (quote) =>
+          continuation &&
+          quote.date === undefined &&
+          found.get(quote) === "none" &&
+          idsOfQuote(scope, quote).some(({ reference }) => reference),
+      ),
+    );
+    const needed = open.filter(
+      (quote) => dayOf(quote) === date && (date || typeof found.get(quote) === "string") && !unknownIds.has(quote),
+    );
+    const scanned = await findByScan(scope, side, { date, span, quotes: open, needed, unknownIds }, continuation);
     if (scanned === undefined) return undefined;
-    for (const [at, quote] of open.entries())
-      if (scanned[at] !== "forgotten" || !isAnswered(quote))
-        found.set(quote, betterOf(quote, found.get(quote)!, scanned[at]!));
+    for (const [at, quote] of open.entries()) found.set(quote, betterOf(quote, found.get(quote)!, scanned[at]!));
   }
   const originals = quotes.map((quote) => found.get(quote)!);
   return side === "sent" ? lookUpAll(originals, (one) => behindCopy(scope, one)) : originals;

@@ -21,7 +21,7 @@ import { CONTRADICTION, createNumberCheck, NO_ORIGINAL_YET, type Originals, tieT
 const noRecall = (message: string): Finding => ({ code: "AG09", element: "OrgnlUETR", message });
 
 const FAULTS = {
-  none: noRecall("no payment with these references has reached you from this bank, so no recall of it is open"),
+  none: noRecall("no such payment from this bank to you was found; check the references, or add its UETR or date"),
   several: noRecall("several payments have these references; quote the UETR, or the MsgId of the delivery"),
   contradictory: CONTRADICTION,
   unrecalled: noRecall("nobody has recalled this payment; to send it back, use a pacs.004"),

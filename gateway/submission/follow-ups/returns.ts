@@ -32,7 +32,7 @@ const AMOUNT = "RtrdIntrBkSttlmAmt";
 const noOriginal = (message: string): Finding => ({ code: "AG09", element: "OrgnlUETR", message });
 
 const FAULTS = {
-  none: noOriginal("no payment with these references has reached you from this bank"),
+  none: noOriginal("no such payment from this bank to you was found; check the references, or add its UETR or date"),
   forgotten: noOriginal("no such payment is known any more; quote its UETR, or its TxId and settlement date"),
   several: noOriginal("several payments have these references; quote the UETR, or the MsgId of the delivery"),
   contradictory: CONTRADICTION,

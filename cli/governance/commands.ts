@@ -21,7 +21,7 @@ import type { WithdrawOptions } from "./withdraw-approval.ts";
 export const keysHelp =
   "governance keys: key files, or what a key file can contain (docs/operations/hardware-keys.md); without any, the proposal is only shown";
 const changeHelp = "YAML file with the change (docs/operations/governance.md), - for standard input";
-const exportHelp = "print the proposal as a file for `swarm governance approve -f`, which works offline";
+export const exportHelp = "print the proposal as a file for `swarm governance approve -f`, which works offline";
 const proposalUsage = "Name either a swarm and a proposal's ID, or an exported proposal with -f.";
 const timeout = () =>
   new Option("--timeout <seconds>", "how long to wait for the chain's answer").argParser(parseSeconds).default(60);

@@ -12,7 +12,6 @@ import { failed } from "../cluster/api-error-messages.ts";
 import { listObjects } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
 import { loadTrust } from "../cluster/trusted-chain.ts";
-import type { ApproveOptions } from "../governance/proposals.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { applyManifests } from "../swarms/apply.ts";
@@ -31,14 +30,24 @@ import {
   isUnusedAt,
   renewalOf,
 } from "./findings.ts";
-import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
+import {
+  done,
+  govern,
+  type Outcome,
+  readSpec,
+  runSteps,
+  type StepOptions,
+  type Steps,
+  until,
+  waiting,
+} from "./steps.ts";
 
-export interface AddOptions extends ApproveOptions {
+export interface AddOptions extends StepOptions {
   /** Manifest of the shard's swarm. */
   readonly file?: string;
 }
 
-export interface WaivingOptions extends ApproveOptions {
+export interface WaivingOptions extends StepOptions {
   readonly assumeNothingLost?: boolean;
 }
 

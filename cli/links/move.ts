@@ -6,15 +6,24 @@ import { findLink } from "../../protocol/ledger/state/links/state.ts";
 import { receiptCode } from "../../protocol/ledger/state/receipt-codes.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
-import type { ApproveOptions } from "../governance/proposals.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import type { Output } from "../output/output.ts";
 import { ensureCheckpoint, findStore } from "./checkpoints.ts";
 import { type Bank, type ChainView, type Family, findLostMoves, findMissingZones, findObstacles } from "./findings.ts";
 import { callOptions } from "./read-chains.ts";
-import { done, govern, type Outcome, readSpec, runSteps, type Steps, until, waiting } from "./steps.ts";
+import {
+  done,
+  govern,
+  type Outcome,
+  readSpec,
+  runSteps,
+  type StepOptions,
+  type Steps,
+  until,
+  waiting,
+} from "./steps.ts";
 
-export interface MoveOptions extends ApproveOptions {
+export interface MoveOptions extends StepOptions {
   /** `hub`, or a shard's name. */
   readonly to: string;
   readonly rejectWaiting?: boolean;

@@ -17,12 +17,18 @@ import { type Output, writeJson } from "../output/output.ts";
 import type { ChainView } from "./findings.ts";
 import { ChainReader } from "./read-chains.ts";
 
+export interface StepOptions extends ApproveOptions {
+  readonly export?: boolean;
+}
+
 export interface Steps {
   readonly cluster: ClusterAccess;
   readonly reader: ChainReader;
   /** Writes everything as progress. */
   readonly output: Output;
   readonly sign: readonly string[] | undefined;
+  /** Takes the next proposal, for governors whose keys are offline. */
+  readonly exportTo: Output | undefined;
   /** Of `performance.now()`. */
   readonly deadline: number;
 }
@@ -37,17 +43,27 @@ const again = "Run the same command again to continue.";
 /** Runs a command's steps, and prints `result` if they succeed. */
 export async function runSteps(
   cluster: ClusterAccess,
-  { sign, timeout }: ApproveOptions,
+  { sign, timeout, export: isExported }: StepOptions,
   output: Output,
   result: string,
   run: (steps: Steps) => Promise<Outcome>,
 ): Promise<ExitCode> {
   using reader = new ChainReader(cluster);
   const progress = { ...output, json: false, line: output.error };
-  const outcome = await run({ cluster, reader, output: progress, sign, deadline: performance.now() + 1_000 * timeout });
-  if (outcome.kind === "failed") return output.fail(outcome.code, outcome.reason);
-  if (output.json) writeJson(output, { result });
-  else output.line(result);
+  const deadline = performance.now() + 1_000 * timeout;
+  const outcome = await run({
+    cluster,
+    reader,
+    output: progress,
+    sign,
+    exportTo: isExported ? output : undefined,
+    deadline,
+  });
+  // Standard output is left to the proposal.
+  const told = isExported ? progress : output;
+  if (outcome.kind === "failed") return told.fail(outcome.code, outcome.reason);
+  if (told.json) writeJson(output, { result });
+  else told.line(result);
   return exitCodes.ok;
 }
 
@@ -78,7 +94,7 @@ export async function govern(
   action: LinkAction,
   isDone: (chain: ChainView) => boolean,
 ): Promise<Outcome> {
-  const { cluster, reader, output, sign, deadline } = steps;
+  const { cluster, reader, output, sign, exportTo, deadline } = steps;
   const chain = await readChain(cluster, swarm, output);
   if (chain.kind === "failed") return chain;
   const { threshold, proposals = [] } = chain.governance;
@@ -90,6 +106,11 @@ export async function govern(
   if (open) {
     output.error(`This is proposed already, and has ${open.approvals.length} of ${threshold} approvals.`);
     output.error(`Other governors approve with: swarm governance approve ${swarm} ${shortId(open.id)} --sign KEY`);
+  } else if (exportTo) {
+    const code = await proposeAction(cluster, swarm, action, { timeout: 0, export: true }, exportTo);
+    if (code !== exitCodes.ok) return failed(code, "No proposal was printed.");
+    const advice = `Approve it with swarm governance approve -f, and send that with swarm governance relay ${swarm}.`;
+    return failed(exitCodes.timeout, `Swarm ${swarm} needs this proposal. ${advice} ${again}`);
   } else {
     const timeout = Math.max(1, Math.ceil((deadline - performance.now()) / 1_000));
     const code = await proposeAction(cluster, swarm, action, { ...(sign && { sign }), timeout, export: false }, output);

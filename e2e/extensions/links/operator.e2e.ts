@@ -5,6 +5,8 @@ import { configMaps, swarmCheckpoints } from "../../../operator/kube/kinds.ts";
 import { scenario } from "../../../testkit/scenario.ts";
 import { startShards } from "../../../testkit/shards.ts";
 import { takeCheckpoint } from "../../../testkit/swarm/checkpoints.ts";
+import { commandLine } from "../../../testkit/swarm/command-line.ts";
+import { governorSeed } from "../../../testkit/swarm/governance.ts";
 import { frankfurt } from "../../../testkit/swarm/manifests.ts";
 import type { Swarm } from "../../../testkit/swarm/swarm.ts";
 import { eventually } from "../../../testkit/wait.ts";
@@ -71,7 +73,14 @@ scenario("a restored shard and a restored hub are linked again", async () => {
   await Promise.all(["hub", "p1"].map((name) => takeCheckpoint(swarms.chain(name), `of-${name}`)));
 
   const p1 = await swarms.restore("p1", "of-p1", "p1b");
-  await swarms.renew();
+  const exported = await swarms.hub.cli("link", "renew", "hub", "--export");
+  expect(exported).toMatchObject({ code: 5, stderr: expect.stringContaining("swarm governance relay hub") });
+  const { save, run } = commandLine(swarms.hub.cluster);
+  save("proposal.json", exported.stdout);
+  save("offline.hex", governorSeed);
+  await run("swarm governance approve -f proposal.json --sign offline.hex > approval.txt");
+  await run("swarm governance relay hub approval.txt");
+  expect(await eventually(() => run("swarm link renew hub --export"))).toBe("");
   const checkpoints = (await p1.objects.list(swarmCheckpoints)).map(({ status }) => readCheckpointStatus(status));
   expect(checkpoints.some((each) => each?.chainId === p1.status()?.chainId && each?.verification)).toBe(true);
   await eventually(async () => expect((await p1.validator(0).settlement.getDirectory({})).awaitsHub).toBe(false));

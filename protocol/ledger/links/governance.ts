@@ -53,7 +53,7 @@ function setLink(
   const { links = noLinks } = state;
   if (links.shard && name !== links.shard) return refuse(`this shard has only the link ${links.shard}`);
   const peer = named ?? openLinks(links).find((link) => link.name === name)?.peer;
-  if (!peer) return refuse(`there is no open link ${name}`);
+  if (!peer || (trusting && !findLink(links, name))) return refuse(`there is no open link ${name}`);
   if (peer.chainId === state.chainId) return refuse("a chain cannot be linked to itself");
   if (peer.time > time + maxAnchorLeadMs) return refuse("the anchor is dated in the future");
   const other = openLinks(links).find((link) => link.name !== name && link.peer.chainId === peer.chainId);

@@ -21,7 +21,10 @@ import type { WithdrawOptions } from "./withdraw-approval.ts";
 export const keysHelp =
   "governance keys: key files, or what a key file can contain (docs/operations/hardware-keys.md); without any, the proposal is only shown";
 const changeHelp = "YAML file with the change (docs/operations/governance.md), - for standard input";
-export const exportHelp = "print the proposal as a file for `swarm governance approve -f`, which works offline";
+export const exportOption = () =>
+  new Option("--export", "only print the proposal, as a file for `swarm governance approve -f`, which works offline")
+    .default(false)
+    .conflicts("sign");
 const proposalUsage = "Name either a swarm and a proposal's ID, or an exported proposal with -f.";
 const timeout = () =>
   new Option("--timeout <seconds>", "how long to wait for the chain's answer").argParser(parseSeconds).default(60);
@@ -103,7 +106,7 @@ function addProposalCommands({ command, onCluster, inCluster, run }: CommandBuil
       "how long it stays open; default: 167, or 1 if your keys reach the threshold",
       parseCount,
     )
-    .addOption(new Option("--export", exportHelp).default(false).conflicts("sign"))
+    .addOption(exportOption())
     .addOption(timeout())
     .action((name: string, words: string[], options: ClusterCommandOptions<ProposeOptions>) =>
       inCluster(options, async (cluster, output) =>
@@ -113,7 +116,7 @@ function addProposalCommands({ command, onCluster, inCluster, run }: CommandBuil
   onCluster(command("proposals", "Show the open proposals, with voting power before and after each."))
     .argument("<name>", "name of the swarm", parseName)
     .argument("[id]", "one proposal, to show with all its fields")
-    .option("--export", exportHelp, false)
+    .addOption(exportOption())
     .action((name: string, id: string | undefined, options: ClusterCommandOptions<{ export: boolean }>) =>
       inCluster(options, async (cluster, output) =>
         (await import("./proposals.ts")).showProposals(cluster, name, id, options, output),

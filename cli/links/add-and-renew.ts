@@ -154,7 +154,8 @@ export async function linkShards(steps: Steps, hub: ChainView, shards: readonly 
 
 /** Has each end trust the other's present chain, and waits for packets both ways. */
 async function exchangeTrust(steps: Steps, hub: ChainView, shards: readonly ChainView[]): Promise<Outcome> {
-  // A restored hub waits only for the links that it has, so those that it has lost come first.
+  // A restored hub waits only for the links that it has, so those that it has lost come first. For the same reason a
+  // failure ends it all: linking the later shards could end the wait without the one that has failed.
   for (const shard of shards.toSorted((a, b) => Number(!endAt(hub, b)) - Number(!endAt(hub, a)))) {
     for (const [receiver, sender] of bothWays(hub, shard)) {
       const trusted = await renewTrust(steps, shard.name, receiver, sender);
@@ -185,7 +186,7 @@ async function renewTrust(steps: Steps, name: string, receiver: ChainView, sende
   const trusting = endAt(receiver, sender)?.peer.chainId;
   // Only a restore of the trusted chain can ever take its place, so one that cannot be restored would be a dead end.
   const isNewRestore = sender.restores.length > 0 && trusting !== sender.chainId;
-  const restorable = isNewRestore ? await ensureCheckpoint(steps, sender, 0, "link") : done;
+  const restorable = isNewRestore ? await ensureCheckpoint(steps, sender) : done;
   if (restorable.kind === "failed") return restorable;
   const trusted = await until(steps, async () => {
     const found = await loadTrust(() => ({ kind: "found", cluster: steps.cluster }), { swarm: sender.swarm });

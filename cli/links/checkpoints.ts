@@ -1,7 +1,7 @@
 /** The checkpoints without which a command must not go on, because a restore could not follow what it does. */
 import { apiVersion, parseStored } from "../../operator/api/common.ts";
 import { checkpointDestination, type Destination, destination } from "../../operator/api/spec/storage.ts";
-import { readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
+import { readCheckpointStatus, type SwarmCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
 import type { JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
 import { isInPlace } from "../../operator/plan/checkpoints/destination.ts";
@@ -15,6 +15,13 @@ import { done, type Outcome, readSpec, type Steps, until, waiting } from "./step
 
 /** A checkpoint is served once later headers prove it. Each attempt that finds an older one waits four times as long. */
 const provingBlocks = (attempt: number) => 6 * 4 ** attempt;
+
+const holding = (status: SwarmCheckpointStatus | undefined, condition: string) =>
+  status?.conditions.find((each) => each.type === condition && each.status === "True");
+
+/** The operator leaves the checkpoints of a swarm's former chain as they are. */
+const isUnderWay = (status: SwarmCheckpointStatus | undefined, chainId: string) =>
+  holding(status, "Reconciling") && (status?.chainId || chainId) === chainId;
 
 export async function findStore({ cluster }: Steps, swarm: string) {
   const read = await readSpec(cluster, swarm);
@@ -38,13 +45,8 @@ export function protectedHeight(object: JsonRecord, chainId: string, store: Dest
   return isInPlace({ destination: own ?? store, status }) ? status.height : undefined;
 }
 
-/** Resolves once the chain has a verified checkpoint at or above the height. `purpose` begins the name of a new one. */
-export async function ensureCheckpoint(
-  steps: Steps,
-  { swarm, chainId }: ChainView,
-  height: number,
-  purpose: "move" | "link",
-): Promise<Outcome> {
+/** Resolves once the chain has a verified checkpoint at or above the height. It orders one only if none is under way. */
+export async function ensureCheckpoint(steps: Steps, { swarm, chainId }: ChainView, height = 0): Promise<Outcome> {
   const { cluster, reader } = steps;
   let attempt = 0;
   return until(steps, async () => {
@@ -53,15 +55,18 @@ export async function ensureCheckpoint(
     const listed = await listObjects(cluster, swarmCheckpoints);
     if (listed.kind === "failed") return listed;
     if (listed.objects.some((each) => (protectedHeight(each, chainId, store.place) ?? -1) >= height)) return done;
-    const all = new Map(listed.objects.map(({ metadata, status }) => [metadata.name, readCheckpointStatus(status)]));
+    const ofSwarm = listed.objects.filter(({ spec }) => Object(spec).swarm === swarm);
+    const all = new Map(ofSwarm.map(({ metadata, status }) => [metadata.name, readCheckpointStatus(status)]));
     const due = height + provingBlocks(attempt);
-    const name = `${purpose}-${chainId.slice(0, 8)}-${due}`;
+    const name = `link-${chainId.slice(0, 8)}-${due}`;
     const own = all.get(name);
-    const stalled = own?.conditions.find(({ type, status }) => type === "Stalled" && status === "True");
+    const stalled = holding(own, "Stalled");
     if (stalled)
       return failed(exitCodes.failed, `${stalled.message} Delete the SwarmCheckpoint ${name}, and try again.`);
     if (own?.verification) attempt++;
-    if (all.has(name)) return waiting(`the checkpoint ${name} of swarm ${swarm} to be verified`);
+    // The operator takes one of a restored chain by itself, and runs only one at a time.
+    const awaited = all.has(name) ? name : all.keys().find((each) => isUnderWay(all.get(each), chainId));
+    if (awaited) return waiting(`the checkpoint ${awaited} of swarm ${swarm}`);
     const reached = await reader.ask(swarm, async (settlement) => {
       await settlement.requestBlocks({}, callOptions);
       return (await settlement.getLinks({}, callOptions)).height >= due;

@@ -1,6 +1,5 @@
 /** The commands of `swarm link`. Each command's code is loaded only when it runs. */
-import { Option } from "commander";
-import { exportHelp, keysHelp } from "../governance/commands.ts";
+import { exportOption, keysHelp } from "../governance/commands.ts";
 import { parseName, parseSeconds } from "../parsing/arguments.ts";
 import type { ClusterCommandOptions, CommandBuilder } from "../parsing/command-builder.ts";
 import type { AddOptions, WaivingOptions } from "./add-and-renew.ts";
@@ -14,7 +13,7 @@ export function addLinkCommands({ command, onCluster, inCluster }: CommandBuilde
   const governed = (verb: string, description: string) =>
     onHub(verb, `${description} Running it again continues.`)
       .option("--sign <file...>", keysHelp)
-      .addOption(new Option("--export", `${exportHelp}, and stop there`).conflicts("sign"))
+      .addOption(exportOption())
       .option("--timeout <seconds>", "how long to wait in all, also for other governors", parseSeconds, 1_800);
 
   governed("add", "Create a shard, open its link, and wait for packets both ways.")

@@ -149,7 +149,7 @@ export async function finishMove(steps: Steps, family: Family, bics: string[], t
   const taken = await Promise.all(
     [...heights].map(([name, height]) => {
       const chain = chainNamed(family, name);
-      return chain ? ensureCheckpoint(steps, chain, height, "move") : unreadable(family, name);
+      return chain ? ensureCheckpoint(steps, chain, height) : unreadable(family, name);
     }),
   );
   const failure = taken.find(({ kind }) => kind === "failed");

@@ -206,24 +206,23 @@ export interface Continuation {
   readonly documentId: string;
 }
 
+/**
+ * How much of a span a scan that can be continued reads for a quote. `whole`: until its payment is found. `newest`: one
+ * budget, because another pass or an id has the better chance. `ruled-out`: one budget, and then the answer is no,
+ * because the ledger does not know the second reference, and only a payment for another agent could still be meant.
+ */
+type Reach = "whole" | "newest" | "ruled-out";
+
 interface Pass {
   /** The business day that the span stands for, yyyymmdd; undefined for the whole chain. */
   readonly date: number | undefined;
   readonly span: readonly [number, number];
-  readonly quotes: readonly Quote[];
-  /** Those of them for which a scan that can be continued reads the whole span. */
-  readonly needed: readonly Quote[];
-  /** Those whose second reference the ledger does not know. Only the newest payments are read, for another agent's. */
-  readonly unknownIds: ReadonlySet<Quote>;
+  readonly reach: ReadonlyMap<Quote, Reach>;
 }
 
 /** Returns each quote's payment among those in the blocks of a span, and the netted ones. One scan serves all. */
-async function findByScan(
-  scope: SearchScope,
-  side: Side,
-  { date, span, quotes, needed, unknownIds }: Pass,
-  continuation?: Continuation,
-) {
+async function findByScan(scope: SearchScope, side: Side, { date, span, reach }: Pass, continuation?: Continuation) {
+  const quotes = [...reach.keys()];
   const booksBySender = await lookUpAll([...Map.groupBy(quotes, ({ sender }) => sender)], ([sender, some]) =>
     searchBooksOf(scope, side, sender, { texts: some.flatMap(textsOf), limit: SCAN_BUDGET.found }),
   );
@@ -243,7 +242,7 @@ async function findByScan(
   const filter = { side, sender, isWanted };
   const isAmong = (payments: readonly KnownPayment[], quote: Quote) => payments.some((one) => matches(quote, one));
   const isEnough = (found: readonly KnownPayment[]) =>
-    needed.every((quote) => isAmong(found, quote) || isAmong(booked, quote));
+    quotes.every((quote) => reach.get(quote) !== "whole" || isAmong(found, quote) || isAmong(booked, quote));
   const name = hash("sha256", JSON.stringify([continuation?.documentId, scope.directory.name, date, quotes]));
   const scanned = await (continuation?.scanDeeply(scope, { name, span, filter, isEnough }) ??
     scanPayments(scope, span, filter));
@@ -252,13 +251,12 @@ async function findByScan(
   const waiting = side === "sent" && !isComplete ? await scanWaiting(scope, isWanted) : [];
   if (waiting === undefined) return undefined;
   const all = [...scanned.payments, ...waiting, ...booked];
-  return quotes.map((quote): Original => {
-    const chosen = choose(
-      quote,
-      all.filter((one) => matches(quote, one)),
-    );
-    return chosen ?? ((isComplete || unknownIds.has(quote)) && pruned < span[0] ? "none" : "forgotten");
-  });
+  const isRead = (quote: Quote) => (reach.get(quote) === "ruled-out" ? scanned.unreadUpTo === 0 : isComplete);
+  const answer = (quote: Quote): Original => {
+    const fitting = all.filter((one) => matches(quote, one));
+    return choose(quote, fitting) ?? (isRead(quote) && pruned < span[0] ? "none" : "forgotten");
+  };
+  return new Map(quotes.map((quote) => [quote, answer(quote)]));
 }
 
 /**
@@ -337,27 +335,22 @@ async function findOnChain(scope: SearchScope, side: Side, quotes: readonly Quot
   if (newest === undefined) return undefined;
   const dates = new Set(quotes.filter(isOpen).flatMap(({ date }) => date ?? []));
   const days = [...dates.values().take(MAX_SCANNED_DAYS)];
-  const dayOf = (quote: Quote) => days.find((day) => day === quote.date);
+  function reachOf(quote: Quote, date: number | undefined): Reach {
+    if (date !== undefined) return "whole";
+    const known = found.get(quote);
+    if (typeof known === "object" || days.some((day) => day === quote.date)) return "newest";
+    // Reading the whole chain takes longer with every day of its age, so an id that the ledger does not know spares it.
+    const isUnknownId = known === "none" && idsOfQuote(scope, quote).some(({ reference }) => reference);
+    return continuation && quote.date === undefined && isUnknownId ? "ruled-out" : "whole";
+  }
   for (const date of [...days, undefined]) {
     const open = quotes.filter((quote) => isOpen(quote) && (date ? quote.date === date : quote.uetr === undefined));
     if (open.length === 0) continue;
     const span = date === undefined ? ([1, newest] as const) : heightsOfDay(scope, date);
-    // An id that the ledger does not know is not sought in the whole chain, which takes longer with every day of its age.
-    const unknownIds = new Set(
-      open.filter(
-        (quote) =>
-          continuation &&
-          quote.date === undefined &&
-          found.get(quote) === "none" &&
-          idsOfQuote(scope, quote).some(({ reference }) => reference),
-      ),
-    );
-    const needed = open.filter(
-      (quote) => dayOf(quote) === date && (date || typeof found.get(quote) === "string") && !unknownIds.has(quote),
-    );
-    const scanned = await findByScan(scope, side, { date, span, quotes: open, needed, unknownIds }, continuation);
+    const reach = new Map(open.map((quote) => [quote, reachOf(quote, date)]));
+    const scanned = await findByScan(scope, side, { date, span, reach }, continuation);
     if (scanned === undefined) return undefined;
-    for (const [at, quote] of open.entries()) found.set(quote, betterOf(quote, found.get(quote)!, scanned[at]!));
+    for (const [quote, one] of scanned) found.set(quote, betterOf(quote, found.get(quote)!, one));
   }
   const originals = quotes.map((quote) => found.get(quote)!);
   return side === "sent" ? lookUpAll(originals, (one) => behindCopy(scope, one)) : originals;

@@ -82,7 +82,8 @@ scenario("a restored shard and a restored hub are linked again", async () => {
   await run("swarm governance relay hub approval.txt");
   expect(await eventually(() => run("swarm link renew hub --export"))).toBe("");
   const checkpoints = (await p1.objects.list(swarmCheckpoints)).map(({ status }) => readCheckpointStatus(status));
-  expect(checkpoints.some((each) => each?.chainId === p1.status()?.chainId && each?.verification)).toBe(true);
+  const ofRestored = checkpoints.filter((each) => each?.chainId === p1.status()?.chainId);
+  expect(ofRestored, "the operator's own is enough").toMatchObject([{ verification: expect.anything() }]);
   await eventually(async () => expect((await p1.validator(0).settlement.getDirectory({})).awaitsHub).toBe(false));
 
   await swarms.restore("hub", "of-hub", "hub2");

@@ -28,7 +28,7 @@ import { banks, gateways, openingBalance, type Payment } from "./market.ts";
 async function checkpointOf(swarm: Swarm) {
   const [newest] = (await swarm.objects.list(swarmCheckpoints))
     .map(({ metadata, status }) => ({ ...readCheckpointStatus(status), name: metadata.name }))
-    .filter(({ chainId, name }) => chainId === swarm.status()?.chainId && name.startsWith("move-"))
+    .filter(({ chainId, name }) => chainId === swarm.status()?.chainId && name.startsWith("link-"))
     .sort((a, b) => b.height! - a.height!);
   return { name: newest!.name, height: newest!.height! };
 }

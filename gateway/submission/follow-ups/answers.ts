@@ -16,20 +16,16 @@ import { casesOf, type FollowUpLists, isFinalAnswer } from "../../search/recall-
 import type { SubmissionAttempt } from "../attempt.ts";
 import { type CheckedFile, refusePayments } from "../refuse-payments.ts";
 import type { FileResult } from "../submission-results.ts";
-import { CONTRADICTION, createNumberCheck, NO_ORIGINAL_YET, type Originals, tieTo } from "./traced-file.ts";
-
-const noRecall = (message: string): Finding => ({ code: "AG09", element: "OrgnlUETR", message });
+import { createNumberCheck, NO_ORIGINAL_YET, noOriginal, type Originals, tieTo, UNTRACED } from "./traced-file.ts";
 
 const FAULTS = {
-  none: noRecall("no such payment from this bank to you was found; check the references, or add its UETR or date"),
-  several: noRecall("several payments have these references; quote the UETR, or the MsgId of the delivery"),
-  contradictory: CONTRADICTION,
-  unrecalled: noRecall("nobody has recalled this payment; to send it back, use a pacs.004"),
-  accepted: noRecall("you have accepted the recall of this payment already; send the money back with a pacs.004"),
-  refused: noRecall("you have refused the recall of this payment already"),
-  returned: noRecall("the recall of this payment has ended with your return"),
-  cancelled: noRecall("the payment has ended unpaid, and its recall with it"),
-  answeredInFile: noRecall("an earlier transaction of this file has answered the recall"),
+  ...UNTRACED,
+  unrecalled: noOriginal("nobody has recalled this payment; to send it back, use a pacs.004"),
+  accepted: noOriginal("you have accepted the recall of this payment already; send the money back with a pacs.004"),
+  refused: noOriginal("you have refused the recall of this payment already"),
+  returned: noOriginal("the recall of this payment has ended with your return"),
+  cancelled: noOriginal("the payment has ended unpaid, and its recall with it"),
+  answeredInFile: noOriginal("an earlier transaction of this file has answered the recall"),
 } satisfies Record<string, Finding>;
 
 const UNCHECKED = "the payment or its recalls are not known here, so nothing was checked";

@@ -19,23 +19,20 @@ import { refusePayments } from "../refuse-payments.ts";
 import { declinePending, type FileResult } from "../submission-results.ts";
 import { judgeReturn, type Return, type ReturnVerdict } from "./return-rules.ts";
 import {
-  CONTRADICTION,
   createNumberCheck,
   NO_ORIGINAL_YET,
+  noOriginal,
   type Originals,
   readAllFollowUps,
   tieTo,
+  UNTRACED,
 } from "./traced-file.ts";
 
 const AMOUNT = "RtrdIntrBkSttlmAmt";
 
-const noOriginal = (message: string): Finding => ({ code: "AG09", element: "OrgnlUETR", message });
-
 const FAULTS = {
-  none: noOriginal("no such payment from this bank to you was found; check the references, or add its UETR or date"),
+  ...UNTRACED,
   forgotten: noOriginal("no such payment is known any more; quote its UETR, or its TxId and settlement date"),
-  several: noOriginal("several payments have these references; quote the UETR, or the MsgId of the delivery"),
-  contradictory: CONTRADICTION,
   unpaid: noOriginal("the original payment is still pending or was rejected, so there is nothing to return"),
   "no-transfer": noOriginal("only a pacs.008 or a pacs.009 can be returned"),
   "other-bank": { code: "AGNT", element: "InstdAgt", message: "another bank made this payment, and gets its return" },

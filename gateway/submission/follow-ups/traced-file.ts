@@ -21,10 +21,15 @@ export const NO_ORIGINAL_YET = unavailable(
   "the original payment and its returns cannot be looked up now: validators or the archive do not answer, or the search of older payments goes on with the next attempt",
 );
 
-export const CONTRADICTION: Finding = {
-  code: "AG09",
-  element: "OrgnlUETR",
-  message: "the payment with this UETR has other references than those that are quoted",
+export const noOriginal = (message: string): Finding => ({ code: "AG09", element: "OrgnlUETR", message });
+
+export const CONTRADICTION = noOriginal("the payment with this UETR has other references than those that are quoted");
+
+/** Why a quote names no payment that the bank has received. */
+export const UNTRACED = {
+  none: noOriginal("no such payment from this bank to you was found; check the references, or add its UETR or date"),
+  several: noOriginal("several payments have these references; quote the UETR, or the MsgId of the delivery"),
+  contradictory: CONTRADICTION,
 };
 
 /** Returns the follow-ups of each of these payments by `nameOfPayment`; undefined while some cannot be read. */

@@ -51,8 +51,7 @@ const isLinked = (state: ChainState): state is LinkedState => state.links !== un
  * link's packet, which would undo the action: keys that `set-link` replaces could keep themselves trusted.
  */
 function isUntouched(name: string, before: Links, after: Links | undefined): boolean {
-  const link = findLink(after, name);
-  return link?.peer === findLink(before, name)!.peer && !link.retired && after?.copy === before.copy;
+  return findLink(after, name) === findLink(before, name) && after?.copy === before.copy;
 }
 
 /** What a ledger keeps in memory for its links. All of it follows from the state. */

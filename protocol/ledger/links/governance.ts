@@ -52,13 +52,14 @@ function setLink(
 ): ActionResult {
   const { links = noLinks } = state;
   if (links.shard && name !== links.shard) return refuse(`this shard has only the link ${links.shard}`);
-  const peer = named ?? openLinks(links).find((link) => link.name === name)?.peer;
-  if (!peer || (trusting && !findLink(links, name))) return refuse(`there is no open link ${name}`);
+  if (!named && !credit && !assumeNothingLost) return refuse("it needs peer, credit or assumeNothingLost");
+  const known = findLink(links, name);
+  const peer = named ?? (known?.retired ? undefined : known?.peer);
+  if (!peer || (trusting && !known)) return refuse(`there is no open link ${name}`);
   if (peer.chainId === state.chainId) return refuse("a chain cannot be linked to itself");
   if (peer.time > time + maxAnchorLeadMs) return refuse("the anchor is dated in the future");
   const other = openLinks(links).find((link) => link.name !== name && link.peer.chainId === peer.chainId);
   if (other) return refuse(`that chain is linked as ${other.name}`);
-  const known = findLink(links, name);
   const old = known ?? newLink(name, peer);
   if (old.peer.chainId !== (trusting ?? peer.chainId))
     return refuse(`the link ${name} trusts chain ${old.peer.chainId}; only swarm link renew replaces a link's chain`);
@@ -71,8 +72,7 @@ function setLink(
   const isKnown = isSameChain && keepsKey;
   const link: Link = {
     ...old,
-    // By the new object, the block knows that it has to drop the link's packet.
-    peer: { ...peer },
+    peer,
     retired: undefined,
     credit: { ...old.credit, ...credit },
     outbox: { ...old.outbox, to: peer.chainId },

@@ -189,6 +189,7 @@ describe("hostile packets", () => {
     const [before, ...others] = linked.ledger("hub").state.links!.all;
     expect(linked.govern("hub", { kind: "set-link", name: "p", credit: { EUR: 8_000 } })).toBe("");
     expect(linked.ledger("hub").state.links!.all).toEqual([{ ...before, credit: { EUR: 8_000 } }, ...others]);
+    expect(linked.govern("hub", { kind: "set-link", name: "p" })).toBe("it needs peer, credit or assumeNothingLost");
     expect(linked.govern("hub", { kind: "set-link", name: "r", credit: { EUR: 1 } })).toBe("there is no open link r");
   });
 

@@ -8,6 +8,7 @@ import { encodePacket } from "../links/packet.ts";
 import type { GenesisDocument } from "../state/genesis.ts";
 import type { ActionDocument } from "../state/governance/action.ts";
 import { hubName, peerOf } from "../state/links/peer.ts";
+import { findLink } from "../state/links/state.ts";
 import { sweepIntervalMs } from "../state/links/timing.ts";
 import { receiptOf } from "../state/receipt-codes.ts";
 import { testGenesis } from "./chain.ts";
@@ -52,8 +53,7 @@ export class LinkedChains {
   proof = (name: string) => proveHeight(this.ledger(name), this.ledger(name).executed.height, this.chain(name).now());
 
   add(name: string): void {
-    this.create(name);
-    this.govern(hubName, this.trust(hubName, name));
+    this.govern(hubName, this.create(name));
   }
 
   /** Starts a shard, and returns the action with which the hub links it. */
@@ -62,7 +62,7 @@ export class LinkedChains {
     const empty = { institutions: [], accounts: [], time: this.now };
     const genesis = testGenesis({ members: membersNamed(name), shard, ...empty });
     this.chains.set(name, createSignedChain(genesis, undefined, verifyCertificate));
-    return { kind: "set-link", name, peer: this.peer(name) };
+    return this.trust(hubName, name);
   }
 
   /** Executes a block, and returns the names of its messages' first receipts. */
@@ -121,7 +121,7 @@ export class LinkedChains {
   /** Returns the action with which one end of a link names the other's present chain. */
   trust(at: string, other: string) {
     const name = at === hubName ? other : at;
-    const trusting = this.ledger(at).state.links?.all.find((link) => link.name === name)?.peer.chainId;
+    const trusting = findLink(this.ledger(at).state.links, name)?.peer.chainId;
     return { kind: "set-link", name, peer: this.peer(other), ...(trusting && { trusting }) } as const;
   }
 

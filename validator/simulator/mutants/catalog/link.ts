@@ -45,7 +45,7 @@ export const linkMutants: readonly Mutant[] = [
     name: "links: a packet outlasts the set-link of its block",
     breaks: "governors can end the trust in stolen keys",
     edits: [
-      { file: `${folder}/execution.ts`, search: "link?.peer === findLink(before, name)!.peer", replace: "!!link" },
+      { file: `${folder}/execution.ts`, search: "findLink(after, name) === findLink(before, name)", replace: "true" },
     ],
     test: { file: "protocol/ledger/links/way-back.test.ts", title: "do not come back with their packet" },
   },

@@ -21,8 +21,9 @@ import type { WithdrawOptions } from "./withdraw-approval.ts";
 export const keysHelp =
   "governance keys: key files, or what a key file can contain (docs/operations/hardware-keys.md); without any, the proposal is only shown";
 const changeHelp = "YAML file with the change (docs/operations/governance.md), - for standard input";
-export const exportOption = () =>
-  new Option("--export", "only print the proposal, as a file for `swarm governance approve -f`, which works offline")
+/** `what`: the start of its help. */
+export const exportOption = (what = "print the proposal") =>
+  new Option("--export", `${what} as a file for \`swarm governance approve -f\`, which works offline`)
     .default(false)
     .conflicts("sign");
 const proposalUsage = "Name either a swarm and a proposal's ID, or an exported proposal with -f.";

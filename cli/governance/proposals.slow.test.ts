@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import type { JsonObject } from "../../devnet/api-server/json.ts";
 import { ed25519Signer, verifyEd25519 } from "../../lib/keys/ed25519.ts";
@@ -12,10 +12,14 @@ import { unwrap } from "../../protocol/codec/testing/unwrap.ts";
 import { digest } from "../../protocol/consensus/types.ts";
 import { checkAuthorization } from "../../protocol/ledger/governance/authorization.ts";
 import { type Action, actionSchema } from "../../protocol/ledger/state/governance/action.ts";
+import { governorsDigest } from "../../protocol/ledger/state/governance/state.ts";
 import { parseTransaction, proposalId } from "../../protocol/ledger/state/governance/transaction.ts";
 import { testChain } from "../../protocol/ledger/testing/chain.ts";
 import { cardOf, foundConsortium } from "../../protocol/ledger/testing/consortium.ts";
+import { openAccess } from "../cluster/select-api-server.ts";
 import { outputSchemas } from "../json-outputs.ts";
+import type { ChainView } from "../links/findings.ts";
+import { govern, type Steps } from "../links/steps.ts";
 import {
   type Cluster,
   createCluster,
@@ -375,4 +379,27 @@ test("a written set-link cannot replace a link's chain", async () => {
   writeFileSync(file("link.yaml"), JSON.stringify({ kind: "set-link", name: "p1", trusting: chainId }));
   const ended = await propose("-f", file("link.yaml"), "--export");
   expect(ended).toMatchObject({ code: 2, out: "", err: expect.stringContaining("Run: swarm link renew") });
+});
+
+test("a step of a link exports the proposal that is open already, and its signers are warned", async () => {
+  const action = { kind: "set-link", name: "p1", trusting: chainId, assumeNothingLost: true } as const;
+  const governors = governorsDigest({ threshold: 2, keys });
+  const proposal = { action, expiresAt: Date.now() + 3_600_000, nonce: 7, governors };
+  const { set, governance } = foundConsortium().ledger.state;
+  const approvals = [{ key: keys[0]!, signature: "" }];
+  const proposals = [{ ...proposal, id: proposalId(chainId, proposal), opener: keys[0]!, approvals }];
+  setGovernance(2, { proposals: describeGovernance({ set, governance: { ...governance, proposals } }).proposals });
+  const access = openAccess({ kubeconfig: file(".kube/config") }, false);
+  if (access.kind !== "found") throw new Error(access.reason);
+  onTestFinished(() => access.cluster.api.close());
+  const printed: string[] = [];
+  const output = { line: (text: string) => printed.push(text), error() {} };
+  const steps = { cluster: access.cluster, output, exportTo: output, deadline: 0 } as unknown as Steps;
+
+  const outcome = await govern(steps, { name: "hub", swarm: "quickstart" } as ChainView, action, () => false);
+  expect(outcome).toMatchObject({ code: 5, reason: expect.stringContaining("1 of 2 approvals") });
+  expect(JSON.parse(printed.join("\n")).proposal).toEqual(proposal);
+  writeFileSync(file("open.json"), printed.join("\n"));
+  const signed = await cluster.run(["governance", "approve", "-f", file("open.json"), "--sign", file("1.hex")]);
+  expect(signed).toMatchObject({ code: 0, err: expect.stringContaining("your own swarm link renew --export") });
 });

@@ -119,6 +119,11 @@ export async function approveOffline(file: string, options: ApproveOptions, outp
       exitCodes.refused,
       "The proposal would outlast a change of the governors. Make it anew with swarm governance propose.",
     );
+  if ("trusting" in exported.proposal.action)
+    output.error(
+      "Warning: a wrong chain on a link can credit money twice, and this file does not show that it was checked. " +
+        "Compare it with what your own swarm link renew --export prints.",
+    );
   output.error("The present power and keys come from the file, unverified. Only the proposal's own fields are signed.");
   return signAndSend(exported, options, output, async (bytes) => {
     output.line(Buffer.from(bytes).toString("base64"));

@@ -1,9 +1,13 @@
 /** The checkpoints without which a command must not go on, because a restore could not follow what it does. */
 import { apiVersion, parseStored } from "../../operator/api/common.ts";
 import { checkpointDestination, type Destination, destination } from "../../operator/api/spec/storage.ts";
-import { readCheckpointStatus, type SwarmCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
+import {
+  checkpointSpec,
+  readCheckpointStatus,
+  type SwarmCheckpointStatus,
+} from "../../operator/api/swarm-checkpoint.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
-import type { JsonRecord } from "../../operator/kube/object-types-and-accessors.ts";
+import type { JsonRecord, StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { isInPlace } from "../../operator/plan/checkpoints/destination.ts";
 import { applyManifest } from "../client/apply-manifest.ts";
 import { failed } from "../cluster/api-error-messages.ts";
@@ -19,9 +23,21 @@ const provingBlocks = (attempt: number) => 6 * 4 ** attempt;
 const holding = (status: SwarmCheckpointStatus | undefined, condition: string) =>
   status?.conditions.find((each) => each.type === condition && each.status === "True");
 
-/** The operator leaves the checkpoints of a swarm's former chain as they are. */
-const isUnderWay = (status: SwarmCheckpointStatus | undefined, chainId: string) =>
-  holding(status, "Reconciling") && (status?.chainId || chainId) === chainId;
+/**
+ * Returns a checkpoint that will protect the chain once it is finished, such as the one that the operator takes after a
+ * restore, and what it is doing. Runs take turns, so ordering another would gain no time.
+ */
+export function findUnderWay(objects: readonly StoredObject[], swarm: string, chainId: string): string | undefined {
+  for (const object of objects) {
+    const spec = parseStored(checkpointSpec, object["spec"]).data;
+    const status = readCheckpointStatus(object["status"]);
+    // The operator leaves the checkpoints of a swarm's former chain as they are.
+    if (spec?.swarm !== swarm || !spec.verifyByRestore || (status?.chainId || chainId) !== chainId) continue;
+    const progress = holding(status, "Reconciling");
+    if (progress) return `${object.metadata.name} (${progress.message.replace(/\.$/, "")})`;
+  }
+  return undefined;
+}
 
 export async function findStore({ cluster }: Steps, swarm: string) {
   const read = await readSpec(cluster, swarm);
@@ -55,8 +71,7 @@ export async function ensureCheckpoint(steps: Steps, { swarm, chainId }: ChainVi
     const listed = await listObjects(cluster, swarmCheckpoints);
     if (listed.kind === "failed") return listed;
     if (listed.objects.some((each) => (protectedHeight(each, chainId, store.place) ?? -1) >= height)) return done;
-    const ofSwarm = listed.objects.filter(({ spec }) => Object(spec).swarm === swarm);
-    const all = new Map(ofSwarm.map(({ metadata, status }) => [metadata.name, readCheckpointStatus(status)]));
+    const all = new Map(listed.objects.map(({ metadata, status }) => [metadata.name, readCheckpointStatus(status)]));
     const due = height + provingBlocks(attempt);
     const name = `link-${chainId.slice(0, 8)}-${due}`;
     const own = all.get(name);
@@ -64,9 +79,8 @@ export async function ensureCheckpoint(steps: Steps, { swarm, chainId }: ChainVi
     if (stalled)
       return failed(exitCodes.failed, `${stalled.message} Delete the SwarmCheckpoint ${name}, and try again.`);
     if (own?.verification) attempt++;
-    // The operator takes one of a restored chain by itself, and runs only one at a time.
-    const awaited = all.has(name) ? name : all.keys().find((each) => isUnderWay(all.get(each), chainId));
-    if (awaited) return waiting(`the checkpoint ${awaited} of swarm ${swarm}`);
+    const awaited = findUnderWay(listed.objects, swarm, chainId) ?? (all.has(name) ? name : undefined);
+    if (awaited) return waiting(`swarm ${swarm} to verify the checkpoint ${awaited}`);
     const reached = await reader.ask(swarm, async (settlement) => {
       await settlement.requestBlocks({}, callOptions);
       return (await settlement.getLinks({}, callOptions)).height >= due;

@@ -13,7 +13,7 @@ export function addLinkCommands({ command, onCluster, inCluster }: CommandBuilde
   const governed = (verb: string, description: string) =>
     onHub(verb, `${description} Running it again continues.`)
       .option("--sign <file...>", keysHelp)
-      .addOption(exportOption())
+      .addOption(exportOption("go on until a proposal is needed, then stop with exit code 5 and print it"))
       .option("--timeout <seconds>", "how long to wait in all, also for other governors", parseSeconds, 1_800);
 
   governed("add", "Create a shard, open its link, and wait for packets both ways.")
@@ -34,7 +34,7 @@ export function addLinkCommands({ command, onCluster, inCluster }: CommandBuilde
     );
   governed(
     "move",
-    "Move banks to another home. They cannot pay until both hub and old home have verified a new checkpoint.",
+    "Move banks to another home. They cannot pay until hub and old home have verified a checkpoint, and governors have approved again.",
   )
     .argument("<bic...>", "the banks")
     .requiredOption("--to <name>", "the new home: a shard, or `hub`", parseName)

@@ -3,13 +3,14 @@ import { readStartFile } from "../../devnet/read-start-file.ts";
 import { resolvedDestination } from "../../operator/api/spec/storage.ts";
 import { readQuickstart } from "../../operator/api/testing/quickstart.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
+import type { StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { accountRowOf } from "../../protocol/ledger/links/directory.ts";
 import type { RestorePoint } from "../../protocol/ledger/state/genesis.ts";
 import { banksAt, bicOf, LinkedChains } from "../../protocol/ledger/testing/linked-chains.ts";
 import { payOn, stepMove } from "../../protocol/ledger/testing/linked-payments.ts";
 import { exitCodes } from "../output/exit-codes.ts";
 import { linkShards, shardSpec } from "./add-and-renew.ts";
-import { protectedHeight } from "./checkpoints.ts";
+import { findUnderWay, protectedHeight } from "./checkpoints.ts";
 import {
   awaitsPackets,
   type ChainView,
@@ -402,4 +403,22 @@ test("a bank does not move to a home without its residency zone", () => {
   expect(findMissingZones(hub, withZones(["EU"]), [bank])).toEqual([expect.stringContaining("residency zone CH")]);
   expect(findMissingZones(hub, withZones(["CH"]), [bank])).toEqual([]);
   expect(findMissingZones(hub, withZones(["EU"]), [bicOf(1)])).toEqual([]);
+});
+
+test.each([
+  { checkpoint: "that is being taken", found: "one (It is running)" },
+  { checkpoint: "that has not begun", status: { chainId: "" }, found: "one (It is running)" },
+  { checkpoint: "of another swarm", spec: { swarm: "p2" } },
+  { checkpoint: "of the former chain", status: { chainId: "cd" } },
+  { checkpoint: "that will not be verified", spec: { verifyByRestore: false } },
+  { checkpoint: "that has ended", status: { conditions: [] } },
+])("whether a command waits for a checkpoint $checkpoint", ({ spec, status, found }) => {
+  const [reason, message, lastTransitionTime] = ["Running", "It is running.", "2027-01-01T00:00:00Z"];
+  const conditions = [{ type: "Reconciling", status: "True", reason, message, lastTransitionTime }];
+  const object = {
+    metadata: { name: "one" },
+    spec: { swarm: "p1", ...spec },
+    status: { chainId: "ab", conditions, ...status },
+  } as unknown as StoredObject;
+  expect(findUnderWay([object], "p1", "ab")).toBe(found);
 });

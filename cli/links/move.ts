@@ -86,7 +86,7 @@ async function beginMove(steps: Steps, family: Family, bics: string[], options: 
   }
   if (obstacles.length > 0) return failed(exitCodes.refused, [...new Set(obstacles), "No move was begun."].join("\n"));
   steps.output.error(
-    `Proposing step 1 of 2, after which ${names.join(", ")} cannot pay until checkpoints are verified.`,
+    `Proposing step 1 of 2, after which ${names.join(", ")} cannot pay until checkpoints are verified and step 2 is approved.`,
   );
   const action = { kind: "set-home", bics: names, home: to, moving: true } as const;
   const hasBegun = (bank: Bank, i: number) => homeOf(bank) === to && bank.moves > leaving[i]!.moves;

@@ -10,7 +10,7 @@ import { proposalId, shortId } from "../../protocol/ledger/state/governance/tran
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { getObject, noSignal } from "../cluster/api-reads.ts";
 import type { ClusterAccess } from "../cluster/select-api-server.ts";
-import { type ApproveOptions, proposeAction } from "../governance/proposals.ts";
+import { type ApproveOptions, proposeAction, showProposals } from "../governance/proposals.ts";
 import { readChain } from "../governance/submit-transaction.ts";
 import { type ExitCode, exitCodes } from "../output/exit-codes.ts";
 import { type Output, writeJson } from "../output/output.ts";
@@ -103,14 +103,19 @@ export async function govern(
     if (!proposal || proposalId(chain.chainId, proposal) !== id) return false;
     return isDeepStrictEqual(essenceOf(proposal.action), essenceOf(action));
   });
+  if (exportTo) {
+    // Approvals add up only if they are of the same proposal.
+    const code = open
+      ? await showProposals(cluster, swarm, open.id, { export: true }, exportTo)
+      : await proposeAction(cluster, swarm, action, { timeout: 0, export: true }, exportTo);
+    if (code !== exitCodes.ok) return failed(code, "No proposal was printed.");
+    const approvals = `which has ${open?.approvals.length ?? 0} of ${threshold} approvals`;
+    const advice = `Approve it with swarm governance approve -f, and send that with swarm governance relay ${swarm}.`;
+    return failed(exitCodes.timeout, `Swarm ${swarm} needs this proposal, ${approvals}. ${advice} ${again}`);
+  }
   if (open) {
     output.error(`This is proposed already, and has ${open.approvals.length} of ${threshold} approvals.`);
     output.error(`Other governors approve with: swarm governance approve ${swarm} ${shortId(open.id)} --sign KEY`);
-  } else if (exportTo) {
-    const code = await proposeAction(cluster, swarm, action, { timeout: 0, export: true }, exportTo);
-    if (code !== exitCodes.ok) return failed(code, "No proposal was printed.");
-    const advice = `Approve it with swarm governance approve -f, and send that with swarm governance relay ${swarm}.`;
-    return failed(exitCodes.timeout, `Swarm ${swarm} needs this proposal. ${advice} ${again}`);
   } else {
     const timeout = Math.max(1, Math.ceil((deadline - performance.now()) / 1_000));
     const code = await proposeAction(cluster, swarm, action, { ...(sign && { sign }), timeout, export: false }, output);

@@ -251,10 +251,10 @@ async function findByScan(scope: SearchScope, side: Side, { date, span, reach }:
   const waiting = side === "sent" && !isComplete ? await scanWaiting(scope, isWanted) : [];
   if (waiting === undefined) return undefined;
   const all = [...scanned.payments, ...waiting, ...booked];
-  const isRead = (quote: Quote) => (reach.get(quote) === "ruled-out" ? scanned.unreadUpTo === 0 : isComplete);
   const answer = (quote: Quote): Original => {
     const fitting = all.filter((one) => matches(quote, one));
-    return choose(quote, fitting) ?? (isRead(quote) && pruned < span[0] ? "none" : "forgotten");
+    const isDecided = isComplete || reach.get(quote) === "ruled-out";
+    return choose(quote, fitting) ?? (isDecided && pruned < span[0] ? "none" : "forgotten");
   };
   return new Map(quotes.map((quote) => [quote, answer(quote)]));
 }

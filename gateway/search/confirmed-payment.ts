@@ -7,10 +7,11 @@ import { shownIdsOf } from "../iso20022/shown-ids.ts";
 import { lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { type DeskQuery, searchPayments } from "./desk-search.ts";
 import { foundOn, isTransfer, type KnownPayment, type SearchScope } from "./known-payment.ts";
-import { contradicts, nameOfPayment } from "./originals.ts";
+import { contradicts, findCertain, nameOfPayment } from "./originals.ts";
+import { SCAN_BUDGET } from "./scan.ts";
 import { bicOf } from "./shown.ts";
 
-/** Pages of a search that one confirmation may take on each chain. A UETR needs one. */
+/** Pages of a search that one confirmation may take on each chain, within one scan's time. A UETR needs one. */
 const MAX_PAGES = 4;
 
 const hasMessageId = ({ messageId = "" }: OriginalPayment, payment: KnownPayment): boolean =>
@@ -33,7 +34,8 @@ function fits(quote: OriginalPayment, payment: KnownPayment): boolean {
 
 async function searchChain(scope: SearchScope, quote: OriginalPayment, query: DeskQuery) {
   let after: DeskQuery["after"];
-  for (let pages = 0; pages < MAX_PAGES; pages++) {
+  const endsAt = performance.now() + SCAN_BUDGET.ms;
+  for (let pages = 0; pages === 0 || (pages < MAX_PAGES && performance.now() < endsAt); pages++) {
     const page = await searchPayments(scope, { ...query, after });
     if (page === undefined) return undefined;
     const found = page.payments.filter((one) => fits(quote, one)).map((one) => foundOn(scope, one));
@@ -51,6 +53,11 @@ async function searchChain(scope: SearchScope, quote: OriginalPayment, query: De
 export async function findConfirmed(scopes: readonly SearchScope[], quote: OriginalPayment, payer: number | undefined) {
   const reference = referenceIn(quote) ?? quote.messageId;
   if (reference === undefined) return "none";
+  if (payer !== undefined && quote.uetr === undefined) {
+    // With its payer, the second reference is an id, which spares the search of all that the bank has received.
+    const certain = await findCertain(scopes[0]!, "received", { ...quote, sender: payer });
+    if (certain === undefined || (certain !== "open" && fits(quote, certain))) return certain;
+  }
   const counterparty = payer === undefined ? undefined : bicOf(scopes[0]!, payer);
   const query = { reference, direction: "received", counterparty, limit: 200 } as const;
   const results = await lookUpAll(scopes, (scope) => searchChain(scope, quote, query));

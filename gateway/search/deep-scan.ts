@@ -6,9 +6,6 @@ import type { DeepScanner, Scanned } from "./scan-types.ts";
 /** Of one bank: its scans and the payments that they have found, and how long each waits for a resend, ms. */
 const KEPT = { size: 2 * SCAN_BUDGET.found, ms: 3_600_000 };
 
-/** A busy source can take so long for a thousand blocks that the attempt fails, and the next would do the same. */
-export const BLOCKS_AT_ONCE = 64;
-
 const createProgress = () => createCache<string, Scanned>(KEPT.size, ({ payments }) => 1 + payments.length);
 
 export function createDeepScanner(): DeepScanner {
@@ -22,7 +19,7 @@ export function createDeepScanner(): DeepScanner {
     // The document may have come again for another of its scans.
     if (before && isOver(before)) return before;
     const rest = [first, before ? before.first - 1 : last] as const;
-    const more = await scanPayments(scope, rest, { ...filter, side: "received" }, BLOCKS_AT_ONCE);
+    const more = await scanPayments(scope, rest, { ...filter, side: "received" });
     if (more === undefined || (before === undefined && isOver(more))) return more;
     const all = {
       payments: [...(before?.payments ?? []), ...more.payments],

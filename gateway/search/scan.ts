@@ -27,10 +27,13 @@ import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { chainOf, foundOn, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
 import type { ScanFilter, Scanned } from "./scan-types.ts";
 
-/** A scan ends with the block that reaches one of these: payments that were read, those that were wanted, ms. */
-export const SCAN_BUDGET = { payments: 10_000, found: 1_000, ms: 5_000 };
-/** A source that is silent for this long has failed, ms. */
-const STALLED_MS = 15_000;
+/**
+ * A scan ends with the block that reaches one of these: payments that were read, those that were wanted, ms.
+ * `stalledMs`: how much longer it waits for a source before that has failed.
+ */
+export const SCAN_BUDGET = { payments: 10_000, found: 1_000, ms: 5_000, stalledMs: 15_000 };
+/** A busy source can take too long for hundreds of blocks, so a scan first makes sure of some progress. */
+export const FIRST_BLOCKS_AT_ONCE = 64;
 /** Blocks are read forwards, so the scan steps back by windows. They grow while they hold few messages. */
 const WINDOW = { blocks: 256, fewMessages: 500, maxMessages: 20_000 };
 const MAX_GROUP_BYTES = 8 << 20;
@@ -43,16 +46,15 @@ export async function awaitNewestBlock(scope: SearchScope): Promise<number | und
 }
 
 /**
- * Scans from height `last` down to `first`, or until the budget is used. Undefined if a source does not answer.
- * `blocksAtOnce`: of how many blocks the messages are fetched between two checks of the budget.
+ * Scans from height `last` down to `first`, or until the budget is used. Undefined if a source does not answer. But a
+ * source that fails after the time is up leaves what was read before, because the next attempt would fare no better.
  */
 export async function scanPayments(
   scope: SearchScope,
   [first, last]: readonly [number, number],
   filter: ScanFilter,
-  blocksAtOnce = Number.POSITIVE_INFINITY,
 ): Promise<Scanned | undefined> {
-  const signal = AbortSignal.timeout(SCAN_BUDGET.ms + STALLED_MS);
+  const signal = AbortSignal.timeout(SCAN_BUDGET.ms + SCAN_BUDGET.stalledMs);
   const endsAt = performance.now() + SCAN_BUDGET.ms;
   await scope.recent.waitFor(last, AbortSignal.timeout(scope.timeoutMs));
   const { withCode } = filter;
@@ -62,20 +64,28 @@ export async function scanPayments(
   let next = last;
   const isSpent = () =>
     next < last && (read >= SCAN_BUDGET.payments || found.length >= SCAN_BUDGET.found || performance.now() > endsAt);
+  async function conclude() {
+    const payments = await withoutEnded(
+      scope,
+      found.filter(({ height }) => height > next),
+    );
+    return payments && { payments, first: next + 1, unreadUpTo };
+  }
+  const giveUp = () => (isSpent() ? conclude() : undefined);
   for (let size = WINDOW.blocks; next >= first && !isSpent();) {
     const window = await readWindow(scope, Math.max(first, next - size + 1), next, signal);
-    if (window === undefined) return undefined;
+    if (window === undefined) return giveUp();
     if (window === "too-large") {
       size = Math.ceil(size / 8);
       continue;
     }
     const places = window.blocks.flatMap((block) => placesIn(scope, block, filter)).reverse();
     const wanted = places.filter(({ outcome }) => !withCode || outcome.reasons.includes(withCode));
-    const groups = groupMessages(wanted, MAX_GROUP_PAYMENTS, blocksAtOnce);
+    const groups = groupMessages(wanted, MAX_GROUP_PAYMENTS, next === last ? FIRST_BLOCKS_AT_ONCE : undefined);
     let lowest = window.first;
     for (const [at, { group, payments }] of groups.entries()) {
       const fetched = await fetchPlaces(scope, group, signal);
-      if (signal.aborted || fetched.values().some((message) => message === "delayed")) return undefined;
+      if (signal.aborted || fetched.values().some((message) => message === "delayed")) return giveUp();
       found.push(...(await runCooperatively(paymentsIn(scope, group, fetched, filter))));
       for (const { name, height } of group)
         if (fetched.get(name) === "erased") unreadUpTo = Math.max(unreadUpTo, height);
@@ -93,11 +103,7 @@ export async function scanPayments(
     if (window.gapUpTo > 0 && lowest === window.first) next = first - 1;
     if (places.length < WINDOW.fewMessages) size *= 4;
   }
-  const payments = await withoutEnded(
-    scope,
-    found.filter(({ height }) => height > next),
-  );
-  return payments && { payments, first: next + 1, unreadUpTo };
+  return conclude();
 }
 
 async function readWindow(scope: SearchScope, first: number, last: number, signal: AbortSignal) {

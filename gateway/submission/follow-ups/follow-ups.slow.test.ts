@@ -13,14 +13,14 @@ import { acceptAndDrop, failWith } from "../../../testkit/virtual-time/lying-pro
 import { recordBytes } from "../../../validator/driver/queries/pending-queries.ts";
 import { requestIdOf } from "../../chain/pending-lookup.ts";
 import { uuidToBytes } from "../../iso20022/uetr.ts";
-import { BLOCKS_AT_ONCE } from "../../search/deep-scan.ts";
-import { SCAN_BUDGET } from "../../search/scan.ts";
+import { FIRST_BLOCKS_AT_ONCE, SCAN_BUDGET } from "../../search/scan.ts";
 import { BANKS } from "../../testing/directory-fixture.ts";
 import {
   type Envelope,
   newId,
   type Original,
   type TestReturn,
+  writeConfirmation,
   writeInstitutionTransfer,
   writeRecall,
   writeRecallAnswer,
@@ -59,6 +59,16 @@ async function begin(bank = {}, payments?: readonly TestPayment[]) {
   now = morning;
   await startGateway({}, bank);
   await pay(payments);
+}
+
+/** Begins with more small blocks than a scan fetches first, and changes its budget for this test. */
+async function beginLongChain(budget: Partial<typeof SCAN_BUDGET>) {
+  await begin();
+  for (let file = 2; file <= 2 + FIRST_BLOCKS_AT_ONCE; file++)
+    await pay([{ uetr: uetrAt(file), transactionId: `LATER-${file}`, amount: "0.01" }], `LATER-${file}`);
+  const usual = { ...SCAN_BUDGET };
+  onTestFinished(() => void Object.assign(SCAN_BUDGET, usual));
+  Object.assign(SCAN_BUDGET, budget);
 }
 
 const EVERY_PENDING = { from: { height: 0, position: 0 }, count: 10, filter: "all" } as const;
@@ -152,14 +162,7 @@ describe("a return", () => {
   });
 
   test("keeps what it has read of many small blocks when an attempt's time is up", async () => {
-    await begin();
-    for (let file = 2; file <= 2 + BLOCKS_AT_ONCE; file++)
-      await pay([{ uetr: uetrAt(file), transactionId: `LATER-${file}`, amount: "0.01" }], `LATER-${file}`);
-    const { ms } = SCAN_BUDGET;
-    onTestFinished(() => {
-      SCAN_BUDGET.ms = ms;
-    });
-    SCAN_BUDGET.ms = 0;
+    await beginLongChain({ ms: 0 });
     const document = writeReturn({ endToEndId: "E-1", amount: "600.00" }, { time: now });
     expect([await send(payee, document), await send(payee, document)]).toEqual(["503", "ACSC"]);
   });
@@ -366,6 +369,34 @@ describe("days later, a return", () => {
     await it.swarm.forget(now);
     await startGateway();
     expect(await sendBack({ ...first, amount: "1.00" })).toBe("AG09");
+  });
+});
+
+describe("a confirmation without a UETR", () => {
+  const confirm = (transactionId: string) =>
+    send(payee, writeConfirmation({ transactionId }, { to: payer, time: now }));
+
+  /** Has the validators fail these requests for payloads, and returns how often they did. */
+  function failPayloads(isFailed: (heights: readonly bigint[]) => boolean) {
+    let failed = 0;
+    const fail = failWith("too slow", Code.Unavailable);
+    it.swarm.scriptAll({ getPrivate: ({ heights }) => (isFailed(heights) && ++failed ? fail() : undefined) });
+    return () => failed;
+  }
+
+  test("that names its payer needs no scan", async () => {
+    await beginLongChain({ ms: 0, stalledMs: 5_000 });
+    const failures = failPayloads((heights) => heights.length > 1);
+    expect([await confirm("TX-1"), failures()]).toEqual(["ACSC", 0]);
+  });
+
+  test("gets an answer although the older blocks take too long, which every resend would meet again", async () => {
+    await beginLongChain({ ms: 3_000, stalledMs: 1_000 });
+    const failures = failPayloads((heights) => heights.includes(1n));
+    expect(await confirm("NEVER")).toBe("410");
+    expect(failures()).toBeGreaterThan(0);
+    failPayloads(() => true);
+    expect(await confirm("NEVER"), "nothing was read").toBe("503");
   });
 });
 

@@ -76,7 +76,7 @@ export async function answerConfirmations(
   const chains = gateway.chains.all();
   if (isUnavailable(chains)) return NOT_YET;
   const scopes = chains.map((chain) => searchScopeFor(chain, caller));
-  const find = ({ original, payer }: Decision) => findConfirmed(scopes, original, directory.agent(payer ?? ""));
+  const find = ({ original, payer }: Decision) => findConfirmed(scopes, original, payer);
   const found = await lookUpAll(decisions, find);
   if (found === undefined) return NOT_YET;
   const unmatched = found.find((one) => typeof one === "string");

@@ -47,14 +47,17 @@ async function searchChain(scope: SearchScope, quote: OriginalPayment, query: De
 }
 
 /**
- * `scopes`: the creditor's view of every chain. `payer`: the index of the institution to which the document is addressed,
- * if it names one. Returns undefined while a source does not answer.
+ * `scopes`: the creditor's view of every chain. `payerBic`: the agent to which the document is addressed, if it names
+ * one. Returns undefined while a source does not answer.
  */
-export async function findConfirmed(scopes: readonly SearchScope[], quote: OriginalPayment, payer: number | undefined) {
+export async function findConfirmed(scopes: readonly SearchScope[], quote: OriginalPayment, payerBic = "") {
+  const { directory } = scopes[0]!;
+  const payer = directory.agent(payerBic);
   const reference = referenceIn(quote) ?? quote.messageId;
   if (reference === undefined) return "none";
-  if (payer !== undefined && quote.uetr === undefined) {
-    // With its payer, the second reference is an id, which spares the search of all that the bank has received.
+  // With its payer, the second reference is an id, which spares the search of all that the bank has received. An
+  // indirect participant may have used the same reference as the bank that pays for it.
+  if (payer !== undefined && payer === directory.institution(payerBic) && quote.uetr === undefined) {
     const certain = await findCertain(scopes[0]!, "received", { ...quote, sender: payer });
     if (certain === undefined || (certain !== "open" && fits(quote, certain))) return certain;
   }

@@ -20,7 +20,7 @@ import { findEntry } from "../statements/find-entry.ts";
 import { findById, type Lookup } from "./by-id.ts";
 import { type DeskConditions, filterOf } from "./desk-filter.ts";
 import type { KnownPayment, SearchScope, Side } from "./known-payment.ts";
-import { awaitNewestBlock, heightsOfDay, scanPayments, withFields } from "./scan.ts";
+import { awaitNewestBlock, heightsOfDay, scanPage, scanPayments, withFields } from "./scan.ts";
 import type { ScanFilter } from "./scan-types.ts";
 import { dateAfter, pendingIdOf } from "./shown.ts";
 
@@ -216,7 +216,7 @@ async function searchBlocksAndBooks(scope: SearchScope, query: DeskQuery): Promi
   const scanned =
     isAnswered || unsettled.length > limit
       ? { payments: [], first, unreadUpTo: 0 }
-      : await scanPayments(scope, [first, last], {
+      : await scanPage(scope, [first, last], {
           side,
           sender: participantIn(scope, query),
           isForDesk: true,

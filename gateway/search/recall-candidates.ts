@@ -8,7 +8,7 @@ import { archiveScope } from "../chain/message-lookup.ts";
 import type { RecentBlocks } from "../chain/recent-blocks.ts";
 import { chainPrefix } from "../delivery/feed-cursor.ts";
 import { type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
-import { awaitNewestBlock, SCAN_BUDGET, scanPayments } from "./scan.ts";
+import { awaitNewestBlock, SCAN_BUDGET, scanPage } from "./scan.ts";
 
 /** A delivered recall: its payment, its number among that payment's recalls, and the height of its block. */
 export interface Candidate extends Omit<FollowUpSequence, "type"> {
@@ -95,7 +95,7 @@ const DELIVERED = receiptCode("delivered");
 
 async function readNewestSpan(scope: SearchScope, progress: Progress): Promise<boolean> {
   const [first, last] = progress.unread.at(-1)!;
-  const scanned = await scanPayments(scope, [first, last], { withCode: DELIVERED, isWanted: isRecall });
+  const scanned = await scanPage(scope, [first, last], { withCode: DELIVERED, isWanted: isRecall });
   if (scanned === undefined) return false;
   progress.unread.pop();
   if (scanned.first > first) progress.unread.push([first, scanned.first - 1]);

@@ -23,6 +23,8 @@ export interface Scanned {
   readonly first: number;
   /** The greatest height whose block or personal data is no longer kept; 0 if all was there. */
   readonly unreadUpTo: number;
+  /** True if a source has failed below `first`. */
+  readonly isStalled: boolean;
 }
 
 interface DeepScan {

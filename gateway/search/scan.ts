@@ -45,11 +45,17 @@ export async function awaitNewestBlock(scope: SearchScope): Promise<number | und
   return height !== undefined && height <= scope.recent.height ? scope.recent.height : undefined;
 }
 
+/** Scans from height `last` down to `first`, or until the budget is used. Undefined if a source does not answer. */
+export async function scanPayments(scope: SearchScope, span: readonly [number, number], filter: ScanFilter) {
+  const scanned = await scanPage(scope, span, filter);
+  return scanned?.isStalled ? undefined : scanned;
+}
+
 /**
- * Scans from height `last` down to `first`, or until the budget is used. Undefined if a source does not answer. But a
- * source that fails after the time is up leaves what was read before, because the next attempt would fare no better.
+ * Like `scanPayments`, for a caller that records no verdict about what was left unread. A source that fails after the
+ * time is up leaves it what was read before, because the same attempt would fail again.
  */
-export async function scanPayments(
+export async function scanPage(
   scope: SearchScope,
   [first, last]: readonly [number, number],
   filter: ScanFilter,
@@ -64,14 +70,14 @@ export async function scanPayments(
   let next = last;
   const isSpent = () =>
     next < last && (read >= SCAN_BUDGET.payments || found.length >= SCAN_BUDGET.found || performance.now() > endsAt);
-  async function conclude() {
+  async function conclude(isStalled: boolean) {
     const payments = await withoutEnded(
       scope,
       found.filter(({ height }) => height > next),
     );
-    return payments && { payments, first: next + 1, unreadUpTo };
+    return payments && { payments, first: next + 1, unreadUpTo, isStalled };
   }
-  const giveUp = () => (isSpent() ? conclude() : undefined);
+  const giveUp = () => (isSpent() ? conclude(true) : undefined);
   for (let size = WINDOW.blocks; next >= first && !isSpent();) {
     const window = await readWindow(scope, Math.max(first, next - size + 1), next, signal);
     if (window === undefined) return giveUp();
@@ -81,7 +87,7 @@ export async function scanPayments(
     }
     const places = window.blocks.flatMap((block) => placesIn(scope, block, filter)).reverse();
     const wanted = places.filter(({ outcome }) => !withCode || outcome.reasons.includes(withCode));
-    const groups = groupMessages(wanted, MAX_GROUP_PAYMENTS, next === last ? FIRST_BLOCKS_AT_ONCE : undefined);
+    const groups = groupMessages(wanted, MAX_GROUP_PAYMENTS, read === 0 ? FIRST_BLOCKS_AT_ONCE : undefined);
     let lowest = window.first;
     for (const [at, { group, payments }] of groups.entries()) {
       const fetched = await fetchPlaces(scope, group, signal);
@@ -103,7 +109,7 @@ export async function scanPayments(
     if (window.gapUpTo > 0 && lowest === window.first) next = first - 1;
     if (places.length < WINDOW.fewMessages) size *= 4;
   }
-  return conclude();
+  return conclude(false);
 }
 
 async function readWindow(scope: SearchScope, first: number, last: number, signal: AbortSignal) {

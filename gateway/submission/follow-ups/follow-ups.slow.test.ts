@@ -71,6 +71,14 @@ async function beginLongChain(budget: Partial<typeof SCAN_BUDGET>) {
   Object.assign(SCAN_BUDGET, budget);
 }
 
+/** Has the validators fail these requests for payloads, and returns how often they did. */
+function failPayloads(isFailed: (heights: readonly bigint[]) => boolean) {
+  let failed = 0;
+  const fail = failWith("too slow", Code.Unavailable);
+  it.swarm.scriptAll({ getPrivate: ({ heights }) => (isFailed(heights) && ++failed ? fail() : undefined) });
+  return () => failed;
+}
+
 const EVERY_PENDING = { from: { height: 0, position: 0 }, count: 10, filter: "all" } as const;
 
 interface Report {
@@ -165,6 +173,16 @@ describe("a return", () => {
     await beginLongChain({ ms: 0 });
     const document = writeReturn({ endToEndId: "E-1", amount: "600.00" }, { time: now });
     expect([await send(payee, document), await send(payee, document)]).toEqual(["503", "ACSC"]);
+  });
+
+  test("is not refused, nor is a recall forwarded, because older blocks do not answer", async () => {
+    await beginLongChain({ ms: 2_000, stalledMs: 1_000 });
+    failPayloads((heights) => heights.includes(1n));
+    const unknown = writeReturn({ transactionId: "NEVER", amount: "600.00" }, { time: now });
+    const answers = [await send(payee, unknown), await send(payee, unknown), await recall({ endToEndId: "E-1" })];
+    expect(answers).toEqual(["503", "503", "503"]);
+    it.swarm.scriptAll({});
+    expect(await send(payee, unknown)).toBe("AG09");
   });
 
   test("is judged and reported anew when another gateway takes its number", async () => {
@@ -375,14 +393,6 @@ describe("days later, a return", () => {
 describe("a confirmation without a UETR", () => {
   const confirm = (transactionId: string) =>
     send(payee, writeConfirmation({ transactionId }, { to: payer, time: now }));
-
-  /** Has the validators fail these requests for payloads, and returns how often they did. */
-  function failPayloads(isFailed: (heights: readonly bigint[]) => boolean) {
-    let failed = 0;
-    const fail = failWith("too slow", Code.Unavailable);
-    it.swarm.scriptAll({ getPrivate: ({ heights }) => (isFailed(heights) && ++failed ? fail() : undefined) });
-    return () => failed;
-  }
 
   test("that names its payer needs no scan", async () => {
     await beginLongChain({ ms: 0, stalledMs: 5_000 });

@@ -1,7 +1,9 @@
 /** Follows the chain through all validators, and passes each block on once a quorum has sent the same bytes. */
+
 import { hash } from "node:crypto";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { Code, ConnectError } from "@connectrpc/connect";
+import { anySignal } from "../lib/async/any-signal.ts";
 import { sleep } from "../lib/async/sleep.ts";
 import { type SettledBlock, SettledBlockSchema } from "../protocol/proto/validator/v1/validator_pb.js";
 import { type BlockQuorum, createBlockQuorum } from "./block-quorum.ts";
@@ -53,7 +55,7 @@ export async function followSettlements(options: FollowOptions): Promise<void> {
   const quorum = createBlockQuorum<Uint8Array>(options.height);
   const changes = createNotifier();
   const stop = new AbortController();
-  const signal = AbortSignal.any([options.signal, stop.signal]);
+  const signal = anySignal(options.signal, stop.signal);
   signal.addEventListener("abort", changes.notify);
   const requestBlocks = createBlockRequester(options, quorum);
   const refreshTimer = setInterval(() => {

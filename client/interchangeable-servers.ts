@@ -1,5 +1,7 @@
 /** One transport over servers that give the same answers, such as the two archivers of a zone. */
+
 import { Code, ConnectError, type Transport } from "@connectrpc/connect";
+import { anySignal } from "../lib/async/any-signal.ts";
 import { type FailoverTarget, failOver } from "./failover.ts";
 
 export interface Server extends FailoverTarget {
@@ -34,7 +36,7 @@ export function overInterchangeable(servers: readonly Server[]): Transport {
     const won = await failOver(servers, preferred, async (server) => {
       const attempt = new AbortController();
       attempts.push(attempt);
-      const answer = call(server.transport, signal ? AbortSignal.any([signal, attempt.signal]) : attempt.signal);
+      const answer = call(server.transport, signal ? anySignal(signal, attempt.signal) : attempt.signal);
       const error = await answer.then(() => undefined, ConnectError.from);
       if (!error || signal?.aborted || !faults.includes(error.code)) return { answer, server, attempt };
       errors.push(error);

@@ -3,6 +3,7 @@
 import { Code, ConnectError } from "@connectrpc/connect";
 import { followSettlements } from "../../client/block-follower.ts";
 import { agreedHeight } from "../../client/trust.ts";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { createKeyedMutex } from "../../lib/async/keyed-mutex.ts";
 import type { SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
 import { archiveScope, type LookupScope } from "./message-lookup.ts";
@@ -77,7 +78,7 @@ async function withinPageTime<T>(
   const stop = new AbortController();
   const timer = setTimeout(() => stop.abort(), ms);
   try {
-    return await read(AbortSignal.any([signal, stop.signal]));
+    return await read(anySignal(signal, stop.signal));
   } finally {
     clearTimeout(timer);
     stop.abort();
@@ -114,7 +115,7 @@ async function readValidators(scope: LookupScope, from: number, add: AddBlock, s
       pruned = last;
       done.abort();
     },
-    signal: AbortSignal.any([signal, done.signal]),
+    signal: anySignal(signal, done.signal),
   });
   return pruned;
 }

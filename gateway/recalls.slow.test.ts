@@ -123,6 +123,17 @@ describe("a forwarded recall", () => {
     expect((await it.get(`/payments/${paymentId}`, third)).status).toBe(404);
   });
 
+  test("is listed again without reading its payment's block", async () => {
+    await begin();
+    await recall();
+    const list = await read("/recalls");
+    let reads = 0;
+    it.swarm.scriptAll({ getPrivate: () => void reads++ });
+    expect([await read("/recalls"), reads]).toEqual([list, 0]);
+    expect((await read("/recalls", payer)).recalls[0], "the receiver's view").not.toHaveProperty("deliveryId");
+    expect(reads).toBeGreaterThan(0);
+  });
+
   test("stays open after PDCR and a reminder, ends with a refusal, and may then be sent anew", async () => {
     await begin();
     await recall();

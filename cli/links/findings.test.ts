@@ -414,7 +414,9 @@ test.each([
   { checkpoint: "that has ended", status: { conditions: [] } },
 ])("whether a command waits for a checkpoint $checkpoint", ({ spec, status, found }) => {
   const [reason, message, lastTransitionTime] = ["Running", "It is running.", "2027-01-01T00:00:00Z"];
-  const conditions = [{ type: "Reconciling", status: "True", reason, message, lastTransitionTime }];
+  const conditions = [
+    { type: "Reconciling", status: "True", reason, message, lastTransitionTime, observedGeneration: 1 },
+  ];
   const object = {
     metadata: { name: "one" },
     spec: { swarm: "p1", ...spec },

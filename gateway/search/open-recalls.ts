@@ -34,6 +34,8 @@ export interface RecallQuery {
 /** A page ends after so many candidates, even if all of them have turned out to be finished. */
 const MAX_READ = 200;
 const CACHED_ENDS = 100_000;
+/** The time bounds how long references are shown after their erasure. */
+const CACHED_REFERENCES = { count: 10_000, ms: 3_600_000 };
 /** Above every height, and with a fixed number of digits, so that places sort as text. */
 const TOP = 9e15;
 
@@ -54,6 +56,9 @@ const TOKEN = /^([\d-]*)_(.*)$/;
 
 /** The recalls that are known to be finished, which never changes, by place and chains. */
 const caches = new WeakMap<RecentBlocks, ReturnType<typeof createCache<string, true>>>();
+
+type References = ReturnType<typeof referencesOf>;
+const referenceCaches = new WeakMap<RecentBlocks, ReturnType<typeof createCache<string, References>>>();
 
 /**
  * Returns a page, newest first on each chain and with bulk senders last; undefined while a source does not answer.
@@ -83,12 +88,12 @@ export async function listOpenRecalls(scopes: readonly SearchScope[], query: Rec
     .filter(({ rank }) => rank > after)
     .sort((a, b) => (a.rank < b.rank ? -1 : 1));
 
-  const recalls: ReturnType<typeof describeRecall>[] = [];
+  const recalls: (ReturnType<typeof describeRecall> & References)[] = [];
   let isIncomplete = lists.some((list) => list.isIncomplete);
   let read = 0;
   while (read < Math.min(waiting.length, MAX_READ) && recalls.length < query.limit) {
     const some = waiting.slice(read, Math.min(MAX_READ, read + query.limit - recalls.length));
-    const cases = await lookUpAll(some, (candidate) => readCase(scope, candidate));
+    const cases = await lookUpAll(some, (candidate) => readCase(scope, candidate, keyOf(candidate)));
     if (cases === undefined) return undefined;
     for (const [at, found] of cases.entries()) {
       if (found === "finished") finished.set(keyOf(some[at]!), true);
@@ -111,7 +116,7 @@ function isWanted(scope: SearchScope, { debtor, creditor }: Candidate, { directi
 }
 
 /** Any program with a bank's key can sign a recall of a payment that was never made, which is `none`. */
-async function readCase(scope: SearchScope, candidate: Candidate) {
+async function readCase(scope: SearchScope, candidate: Candidate, name: string) {
   const payer = ownerOf(scope, candidate.debtor)!;
   const side = payer === scope.institution ? "sent" : "received";
   const ids = { uetr: uuidFromBytes(candidate.original) };
@@ -126,14 +131,37 @@ async function readCase(scope: SearchScope, candidate: Candidate) {
   const newest = casesOf(payment, followUps).at(-1);
   if (newest === undefined || followUps.recall.length < candidate.number) return "none";
   if (!isUnfinished(newest)) return "finished";
-  const described = await withFields(scope, payment);
-  return described && describeRecall(scope, described, newest, sumReturned(followUps.return));
+  const references = await readReferences(scope, payment, name);
+  return references && { ...describeRecall(scope, payment, newest, sumReturned(followUps.return)), ...references };
 }
+
+/** Reading an old payment's block is slow, and each `GET /pending` lists the same recalls again. */
+async function readReferences(scope: SearchScope, payment: KnownPayment, name: string) {
+  const known = referenceCaches.getOrInsertComputed(scope.recent, () => createCache(CACHED_REFERENCES.count));
+  // Only the receiver of a payment that has settled has a delivery's id.
+  const key = `${scope.institution}/${payment.code}/${name}`;
+  const cached = known.get(key);
+  if (cached) return cached;
+  const described = await withFields(scope, payment);
+  const references = described && referencesOf(described);
+  if (described?.fields) known.set(key, references, { ttl: CACHED_REFERENCES.ms });
+  return references;
+}
+
+const referencesOf = ({ record, fields, deliveryId }: KnownPayment) => ({
+  ...shownIdsOf(record, fields),
+  type: (fields?.version ?? usualVersionOf(record.type ?? "customer-transfer")).slice(0, 8),
+  messageId: fields?.messageId,
+  deliveryId,
+  instructionId: fields?.instructionId,
+  endToEndId: fields?.endToEndId,
+  transactionId: fields?.transactionId,
+});
 
 /** `returned`: minor units. */
 function describeRecall(scope: SearchScope, payment: KnownPayment, recallCase: RecallCase, returned: number) {
   const { directory, institution } = scope;
-  const { sender, record, fields, deliveryId } = payment;
+  const { sender, record } = payment;
   const addressee = ownerOf(scope, record.creditor)!;
   const { code, digits } = currencyByNumber(record.currency)!;
   const first = recallCase.recalls[0]!;
@@ -147,12 +175,5 @@ function describeRecall(scope: SearchScope, payment: KnownPayment, recallCase: R
     answer: recallCase.answer,
     amount: formatMinorUnits(BigInt(Math.max(0, record.amount - returned)), digits),
     currency: code,
-    ...shownIdsOf(record, fields),
-    type: (fields?.version ?? usualVersionOf(record.type ?? "customer-transfer")).slice(0, 8),
-    messageId: fields?.messageId,
-    deliveryId,
-    instructionId: fields?.instructionId,
-    endToEndId: fields?.endToEndId,
-    transactionId: fields?.transactionId,
   };
 }

@@ -90,6 +90,7 @@ export const coveredElsewhere: Readonly<Record<string, string>> = {
   "swarm link move": "e2e/extensions/links/commands.e2e.ts",
   "swarm link move --to --sign": "e2e/extensions/links/commands.e2e.ts",
   "swarm link renew": "e2e/extensions/links/commands.e2e.ts",
+  "swarm link renew --export": "e2e/extensions/links/operator.e2e.ts",
   "swarm link renew --sign": "e2e/extensions/links/commands.e2e.ts",
   "swarm link retire": "e2e/extensions/links/retirement.e2e.ts",
   "swarm link retire --sign": "e2e/extensions/links/retirement.e2e.ts",

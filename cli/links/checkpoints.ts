@@ -1,11 +1,8 @@
 /** The checkpoints without which a command must not go on, because a restore could not follow what it does. */
 import { apiVersion, parseStored } from "../../operator/api/common.ts";
+import { progressIn } from "../../operator/api/progress.ts";
 import { checkpointDestination, type Destination, destination } from "../../operator/api/spec/storage.ts";
-import {
-  checkpointSpec,
-  readCheckpointStatus,
-  type SwarmCheckpointStatus,
-} from "../../operator/api/swarm-checkpoint.ts";
+import { checkpointSpec, readCheckpointStatus } from "../../operator/api/swarm-checkpoint.ts";
 import { swarmCheckpoints } from "../../operator/kube/kinds.ts";
 import type { JsonRecord, StoredObject } from "../../operator/kube/object-types-and-accessors.ts";
 import { isInPlace } from "../../operator/plan/checkpoints/destination.ts";
@@ -20,9 +17,6 @@ import { done, type Outcome, readSpec, type Steps, until, waiting } from "./step
 /** A checkpoint is served once later headers prove it. Each attempt that finds an older one waits four times as long. */
 const provingBlocks = (attempt: number) => 6 * 4 ** attempt;
 
-const holding = (status: SwarmCheckpointStatus | undefined, condition: string) =>
-  status?.conditions.find((each) => each.type === condition && each.status === "True");
-
 /**
  * Returns a checkpoint that will protect the chain once it is finished, such as the one that the operator takes after a
  * restore, and what it is doing. Runs take turns, so ordering another would gain no time.
@@ -33,8 +27,8 @@ export function findUnderWay(objects: readonly StoredObject[], swarm: string, ch
     const status = readCheckpointStatus(object["status"]);
     // The operator leaves the checkpoints of a swarm's former chain as they are.
     if (spec?.swarm !== swarm || !spec.verifyByRestore || (status?.chainId || chainId) !== chainId) continue;
-    const progress = holding(status, "Reconciling");
-    if (progress) return `${object.metadata.name} (${progress.message.replace(/\.$/, "")})`;
+    const progress = progressIn(status?.conditions ?? []);
+    if (progress?.state === "InProgress") return `${object.metadata.name} (${progress.message.replace(/\.$/, "")})`;
   }
   return undefined;
 }
@@ -75,9 +69,9 @@ export async function ensureCheckpoint(steps: Steps, { swarm, chainId }: ChainVi
     const due = height + provingBlocks(attempt);
     const name = `link-${chainId.slice(0, 8)}-${due}`;
     const own = all.get(name);
-    const stalled = holding(own, "Stalled");
-    if (stalled)
-      return failed(exitCodes.failed, `${stalled.message} Delete the SwarmCheckpoint ${name}, and try again.`);
+    const progress = progressIn(own?.conditions ?? []);
+    if (progress?.state === "Failed")
+      return failed(exitCodes.failed, `${progress.message} Delete the SwarmCheckpoint ${name}, and try again.`);
     if (own?.verification) attempt++;
     const awaited = findUnderWay(listed.objects, swarm, chainId) ?? (all.has(name) ? name : undefined);
     if (awaited) return waiting(`swarm ${swarm} to verify the checkpoint ${awaited}`);

@@ -100,9 +100,8 @@ describe("a forwarded recall", () => {
       endToEndId: "E-1",
       ...first,
     };
-    expect((await read("/pending")).recalls).toMatchObject([{ ...open, direction: "received" }]);
+    expect((await read("/recalls")).recalls).toMatchObject([{ ...open, direction: "received" }]);
     expect(await read("/recalls", payer)).toMatchObject({ recalls: [{ ...open, direction: "sent" }] });
-    expect(await read("/pending?recalls=false")).not.toHaveProperty("recalls");
     expect(await read("/recalls", third)).toEqual({ recalls: [] });
     expect(await read("/recalls?direction=sent")).toEqual({ recalls: [] });
     expect(await read(`/recalls?counterparty=${third}`)).toEqual({ recalls: [] });
@@ -226,8 +225,6 @@ describe("a forwarded recall", () => {
 
     archive.script = { listRecalls: failWith("down", Code.Unavailable) };
     expect((await it.get("/recalls", payee)).status).toBe(503);
-    const pending = await read("/pending");
-    expect([pending.payments, pending.recalls, pending.recallsNote]).toEqual([[], undefined, expect.any(String)]);
     archive.script = {};
     expect([await answer("RJCR"), await listed()]).toEqual(["RCVD", []]);
   });

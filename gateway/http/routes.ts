@@ -56,7 +56,7 @@ import { getCaller, getPolicy, relayOrder } from "./policy-handlers.ts";
 import * as policy from "./policy-schemas.ts";
 import { probesForBanks } from "./probes.ts";
 import { listRecalls } from "./recall-schemas.ts";
-import { getRecallsResponse, withRecalls } from "./recalls-handler.ts";
+import { getRecallsResponse } from "./recalls-handler.ts";
 import { renderReference } from "./reference-page.ts";
 import { actOnFile, actOnPayment, getDecision, listReviews } from "./review-handlers.ts";
 import * as schemas from "./schemas.ts";
@@ -239,10 +239,7 @@ function addInstitutionRoutes(
     serve(reply, (exchange) => orderLiquidity(exchange, { ...params, ...query }, raw)),
   );
   app.get("/pending", { schema: schemas.listPending }, ({ query }, reply) =>
-    serve(reply, async (exchange) => {
-      const page = await getPendingResponse(exchange, query);
-      return query.after || query.recalls === false ? page : withRecalls(exchange, page);
-    }),
+    serve(reply, (exchange) => getPendingResponse(exchange, query)),
   );
   app.get("/recalls", { schema: listRecalls }, ({ query }, reply) =>
     serve(reply, (exchange) => getRecallsResponse(exchange, query)),

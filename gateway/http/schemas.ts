@@ -564,7 +564,6 @@ export const listPending = {
       .describe("A currency: lists only the queue of your main account in it, in the order in which it settles"),
     after: z.string().max(200).default("").describe("`next` of the previous page"),
     limit: wholeNumber(1, 1000).prefault(100),
-    recalls: flag("`false`: leave out the open recalls, which take lookups of their own"),
   }),
   response: {
     ...lookupErrors,
@@ -572,11 +571,6 @@ export const listPending = {
       [JSON_TYPE]: z
         .object({
           payments: z.array(pendingPayment),
-          recalls: z
-            .array(openRecall)
-            .optional()
-            .describe("On the first page: the first 100 of `GET /recalls`, unless they cannot be read"),
-          recallsNote: text("Present if `recalls` is absent, or may be incomplete").optional(),
           total: z.int().describe("Of all pages, without what waits on `silentChains`"),
           silentChains,
           note: text("Says so if references are missing because their private data cannot be read now").optional(),

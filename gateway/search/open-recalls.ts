@@ -135,7 +135,7 @@ async function readCase(scope: SearchScope, candidate: Candidate, name: string) 
   return references && { ...describeRecall(scope, payment, newest, sumReturned(followUps.return)), ...references };
 }
 
-/** Reading an old payment's block is slow, and each `GET /pending` lists the same recalls again. */
+/** Reading an old payment's block is slow, and a desk asks for the same recalls again and again. */
 async function readReferences(scope: SearchScope, payment: KnownPayment, name: string) {
   const known = referenceCaches.getOrInsertComputed(scope.recent, () => createCache(CACHED_REFERENCES.count));
   // Only the receiver of a payment that has settled has a delivery's id.

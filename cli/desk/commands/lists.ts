@@ -52,8 +52,7 @@ function printTable(output: Output, titles: readonly string[], rows: readonly (r
 }
 
 export async function listQueue(desk: Desk, queue: string | undefined, paging: Paging, output: Output) {
-  const filter = { recalls: "false", ...(queue && { queue }) };
-  const list = await readList(desk, "/pending", filter, ["payments", queueSchema], paging);
+  const list = await readList(desk, "/pending", queue ? { queue } : {}, ["payments", queueSchema], paging);
   const rows = list.payments.map((one) => [
     String(one.place ?? "–"),
     priorityNames[one.priority ?? ""] ?? "–",

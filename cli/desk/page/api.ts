@@ -53,12 +53,8 @@ export const readReport = (id: string, query: Query) =>
 export const readInstitutions = () =>
   read<{ institutions: z.infer<typeof schemas.institution>[] }>("/gateway/institutions");
 
-/** Other banks decide how long recalls take to list, and must not delay the queue. */
 export const readWaiting = (query: Query) =>
-  read<{ payments: Waiting[]; total: number; next?: string; silentChains?: string[] }>("/gateway/pending", {
-    ...query,
-    recalls: "false",
-  });
+  read<{ payments: Waiting[]; total: number; next?: string; silentChains?: string[] }>("/gateway/pending", query);
 
 export const readRecalls = (query: Query) =>
   readFilledPage<{ recalls: Recall[]; next?: string; note?: string }>(

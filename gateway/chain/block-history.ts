@@ -56,7 +56,10 @@ export async function readHistory(
     return count < PAGE.messages && page.last < end;
   };
   if (from >= recent.first) return recent.from(from).every(add) ? { ...page, last: end } : page;
+  if (signal.aborted) return page;
   return withStreamSlot(institution % MAX_CONCURRENT_READS, async () => {
+    // The time may have run out behind another read, and the next one in line should not wait for this one.
+    if (signal.aborted) return page;
     const ms = PAGE.ms * 2 ** Math.min(failures, 3);
     const keptFrom = await withinPageTime(ms, signal, (ended) => readArchive(scope, from, add, ended));
     if (page.last >= from) return page;

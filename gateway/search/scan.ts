@@ -284,11 +284,7 @@ export async function withFields(asker: SearchScope, payment: KnownPayment): Pro
 }
 
 /** Leaves out the payments whose private fields are not served. */
-export async function withPayloads(
-  scope: SearchScope,
-  waiting: readonly PendingPayment[],
-  isWanted?: ScanFilter["isWanted"],
-) {
+export async function withPayloads(scope: SearchScope, waiting: readonly PendingPayment[]) {
   const found: KnownPayment[] = [];
   await forEachConcurrently([...Map.groupBy(waiting, ({ message }) => toHex(message)).values()], async (ofMessage) => {
     const opened = await fetchMessage(payloadSources(scope), ofMessage[0]!, ofMessage[0]!.height, scope.timeoutMs);
@@ -296,14 +292,16 @@ export async function withPayloads(
       const { sender, reason: code, height, messageIdHash, index } = pending;
       const record = readRecord(pending.record, 0);
       const fields = fieldsAt(opened!, index);
-      const payment = { sender, record, code, height: Number(height), messageIdHash, pending, fields };
-      if (isWanted?.(payment) ?? true) found.push(payment);
+      found.push({ sender, record, code, height: Number(height), messageIdHash, pending, fields });
     }
   });
   return found;
 }
 
-/** Lists the wanted ones among all payments of the bank that wait in the ledger. Undefined without a quorum. */
+/**
+ * Lists the wanted ones among all payments of the bank that wait in the ledger. Undefined without a quorum, or if the
+ * private fields of one are not served, since that one may be wanted.
+ */
 export async function scanWaiting(scope: SearchScope, isWanted: ScanFilter["isWanted"]) {
   const { institution } = scope;
   const found: KnownPayment[] = [];
@@ -311,7 +309,9 @@ export async function scanWaiting(scope: SearchScope, isWanted: ScanFilter["isWa
     const page = await readPendingPage(scope, { institution, pageToken });
     if (page === undefined || page === "invalid") return undefined;
     const own = page.payments.filter(({ sender }) => sender === institution);
-    found.push(...(await withPayloads(scope, own, isWanted)));
+    const described = await withPayloads(scope, own);
+    if (described.length < own.length) return undefined;
+    found.push(...described.filter(isWanted));
     pageToken = page.next as string | undefined;
   }
   return found;

@@ -62,8 +62,8 @@ async function begin(bank = {}, payments?: readonly TestPayment[]) {
 }
 
 /** Begins with more small blocks than a scan fetches first, and changes its budget for this test. */
-async function beginLongChain(budget: Partial<typeof SCAN_BUDGET>) {
-  await begin();
+async function beginLongChain(budget: Partial<typeof SCAN_BUDGET>, payments?: readonly TestPayment[]) {
+  await begin({}, payments);
   for (let file = 2; file <= 2 + FIRST_BLOCKS_AT_ONCE; file++)
     await pay([{ uetr: uetrAt(file), transactionId: `LATER-${file}`, amount: "0.01" }], `LATER-${file}`);
   const usual = { ...SCAN_BUDGET };
@@ -463,6 +463,15 @@ describe("a recall", () => {
     const quote = { uetr: uetrAt(2) };
     expect([await recall(quote), await recall({ ...quote, messageId: "FILE-2" })]).toEqual(["cancelled", "cancelled"]);
     expect(await recall(quote)).toBe("404");
+  });
+
+  test("is not forwarded while the references of an old queued payment cannot be read", async () => {
+    await beginLongChain({ ms: 0 }, [{ ...queued, endToEndId: "E-1" }]);
+    const failed = failPayloads((heights) => heights.includes(1n));
+    const document = writeRecall({ endToEndId: "E-1" }, { time: now });
+    expect([await send(payer, document), failed() > 0]).toEqual(["503", true]);
+    it.swarm.scriptAll({});
+    expect(await send(payer, document)).toBe("cancelled");
   });
 
   test("cancels the payment of the named file, where two agents use one TxId", async () => {

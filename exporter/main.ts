@@ -1,6 +1,7 @@
 /** The exporter's process: one sink or link, no volume and no election. */
 
 import type { Logger } from "pino";
+import { anySignal } from "../lib/async/any-signal.ts";
 import { fromConfigFile, type Invocation } from "../lib/service/arguments.ts";
 import { reloadMs } from "../lib/service/config.ts";
 import { withDeadlines } from "../lib/service/deadlines.ts";
@@ -65,7 +66,7 @@ async function run({ config, reload }: Invocation<ExporterConfig>, { log, signal
     const timer = setInterval(() => {
       if (reload(log) !== current) changed.abort();
     }, reloadMs);
-    await work(current, AbortSignal.any([signal, changed.signal]));
+    await work(current, anySignal(signal, changed.signal));
     clearInterval(timer);
   }
 }

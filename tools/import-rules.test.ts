@@ -354,6 +354,11 @@ test("every property is awaited, since a test would otherwise pass before it has
   expect(findText(all, /(?<!(?:await|return|=>)\s+)fc\.(assert|sample)\(/g)).toEqual([]);
 });
 
+test("programs combine signals through anySignal, which does not leak", () => {
+  const programs = layers.flat().filter((folder) => !["examples", "testkit", "e2e"].includes(folder));
+  expect(findText(selectSources(programs, ["lib/async/any-signal.ts"]), /AbortSignal\.any\(/g)).toEqual([]);
+});
+
 test("the checks detect violations", () => {
   const files = [
     parseSource("lib/a.ts", 'import type { B } from "../gateway/b.ts";'),

@@ -5,6 +5,7 @@
 
 import { setMaxListeners } from "node:events";
 import { type Client, Code, ConnectError } from "@connectrpc/connect";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { matchesAt, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { hashEntry } from "../../protocol/codec/payment-bundle.ts";
 import {
@@ -140,7 +141,7 @@ export async function fetchFromOtherSites(
 async function withDeadline(ms: number, early: AbortSignal, work: (signal: AbortSignal) => Promise<unknown>) {
   const late = new AbortController();
   using _ = setTimeout(() => late.abort("it did not answer in time"), ms);
-  const signal = AbortSignal.any([early, late.signal]);
+  const signal = anySignal(early, late.signal);
   setMaxListeners(0, signal);
   await work(signal);
 }

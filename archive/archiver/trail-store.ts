@@ -1,6 +1,7 @@
 /** A store of audit trails. Each is filled from the validators and has its own cursors, so none waits for another. */
 
 import { isDeepStrictEqual } from "node:util";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { readTls } from "../../lib/service/tls-files.ts";
 import { type Failure, StoreError } from "../../protocol/checkpoint/errors.ts";
 import type { FollowedChain } from "../../protocol/crypto/followed-chain.ts";
@@ -62,7 +63,7 @@ export async function openTrailStore(
       const epoch = serving().snapshot?.newest.header.epoch ?? 0;
       const at = performance.now();
       if (epoch === last.epoch && at < last.at + trailIntervalMs) return;
-      const signal = AbortSignal.any([stopping, AbortSignal.timeout(trailTimeoutMs)]);
+      const signal = anySignal(stopping, AbortSignal.timeout(trailTimeoutMs));
       const onUnread = ({ message }: Failure) => log("archive-failed", { error: message });
       using connections = connect();
       try {

@@ -1,5 +1,7 @@
 /** One run for a SwarmCheckpoint: writes a checkpoint, restores it as a check, and removes old ones. */
+
 import { join } from "node:path";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { createTransferDeadline } from "../../lib/async/transfer-deadline.ts";
 import { type Failure, failed, StoreError } from "../../protocol/checkpoint/errors.ts";
@@ -70,7 +72,7 @@ export function catchStoreError(work: Promise<RunOutcome>): Promise<RunOutcome> 
 
 /** Returns a signal that aborts with the run's, or after the configured timeout. */
 export const createRunDeadline = ({ config, signal }: Pick<RunOptions, "config" | "signal">): AbortSignal =>
-  AbortSignal.any([signal, createTransferDeadline(config.timeout).signal]);
+  anySignal(signal, createTransferDeadline(config.timeout).signal);
 
 /**
  * Tries validators round robin until one serves a valid checkpoint: some may be Byzantine, or behind. Each is tried at
@@ -84,7 +86,7 @@ async function writeFromAny(options: RunOptions): Promise<WrittenCheckpoint | Fa
   while (sources.length > 0 && !runDeadline.aborted) {
     for (const source of sources) {
       const transferDeadline = createTransferDeadline(config.timeout);
-      const signal = AbortSignal.any([options.signal, transferDeadline.signal]);
+      const signal = anySignal(options.signal, transferDeadline.signal);
       const onProgress = (progress: Progress) => {
         transferDeadline.extend();
         options.onProgress(progress);

@@ -1,5 +1,7 @@
 /** One round of load: a ramp, the measured window, and a drain in which every payment has to complete. */
+
 import { setTimeout as delay } from "node:timers/promises";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { cpuSeconds } from "../../testkit/process-stats.ts";
 import { percentiles } from "../../testkit/statistics.ts";
 import type { Banks } from "./banks.ts";
@@ -71,7 +73,7 @@ export async function runRound(banks: Banks, measured: Measured, options: RoundO
 /** Like `runRound`, but returns the samples at both ends of the window, and the latencies in ms. */
 export async function sampleRound(banks: Banks, { pods, hostPid }: Measured<{ pid: number }>, options: RoundOptions) {
   const { load, rampMs, measureMs } = options;
-  const signal = AbortSignal.any([options.signal, banks.failure]);
+  const signal = anySignal(options.signal, banks.failure);
   const wait = (ms: number) => delay(ms, undefined, { signal }).catch(() => signal.throwIfAborted());
   const latencies: number[] = [];
   let phase: "ramp" | "measure" | "drain" = "ramp";

@@ -3,11 +3,13 @@
  * and nodes are simulated. Measures the cost of a reconciliation, the operator's memory, and its work when nothing
  * changes.
  */
+
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { createApiServer } from "../../devnet/api-server/api-server.ts";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { clusterPlatform } from "../../operator/cluster/platform.ts";
 import { quickstart } from "../../operator/contract/quickstart-fixture.ts";
 import { startOperator } from "../../operator/controller.ts";
@@ -170,7 +172,7 @@ async function measureRest(operator: MeasuredOperator, { swarms, measureMs, sign
 async function measureOnce(context: Context): Promise<Values> {
   const { swarms } = context;
   const stop = new AbortController();
-  const signal = AbortSignal.any([stop.signal, context.signal]);
+  const signal = anySignal(stop.signal, context.signal);
   const before = measureMemory();
   const opened = await createApiServer({ clock: systemClock });
   if (opened.kind === "failed") throw new Error(opened.message);

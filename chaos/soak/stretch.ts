@@ -1,5 +1,7 @@
 /** One stretch of a soak: from the start of the swarm until the time is over, or until it is interrupted. */
+
 import { join } from "node:path";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { createMutex } from "../../lib/async/mutex.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { createRandom } from "../../lib/random.ts";
@@ -60,7 +62,7 @@ export async function runStretch(options: StretchOptions): Promise<void> {
   }
   const ending = resources.adopt(new AbortController(), (controller) => controller.abort());
   if (signal.aborted) return;
-  const running = soak(target, { ...options, signal: AbortSignal.any([signal, ending.signal]) });
+  const running = soak(target, { ...options, signal: anySignal(signal, ending.signal) });
   await Promise.race([running, devnet?.cluster.failed ?? running]);
 }
 
@@ -93,7 +95,7 @@ async function soak(target: Target, options: StretchOptions): Promise<void> {
   );
 
   const ended = new AbortController();
-  const watching = AbortSignal.any([signal, ended.signal]);
+  const watching = anySignal(signal, ended.signal);
   async function every(ms: number, step: () => unknown): Promise<void> {
     for (await sleep(ms, watching); !watching.aborted; await sleep(ms, watching)) await step();
   }

@@ -1,6 +1,8 @@
 /** `swarm console`: the devnet's console for any swarm, without the desks, which alone can change something. */
+
 import { once } from "node:events";
 import { Agent, get } from "node:http";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { deadline } from "../../lib/async/timeout-after-io.ts";
 import { waitForAbort } from "../../operator/kube/clock.ts";
 import { readBounded } from "../../operator/kube/response-reader.ts";
@@ -65,7 +67,7 @@ function forwardedMetrics(cluster: ClusterAccess, observer: LiveObserver): ReadM
     const pod = observer.pod(identity);
     const port = pod && portOf(cluster, pod, "metrics");
     if (port === undefined) return "";
-    const signal = AbortSignal.any([stop, deadline(metricsTimeoutMs)]);
+    const signal = anySignal(stop, deadline(metricsTimeoutMs));
     const call = get({ agent, signal, host: identity, port, path: "/metrics", headers: { host: "localhost" } });
     // A validator that does not answer has no figures.
     call.on("error", () => {});

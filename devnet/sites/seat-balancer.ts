@@ -1,7 +1,9 @@
 /** Stands in for seats' load balancers: fixed loopback ports that lead to the pod that a seat's Service selects. */
+
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { pipeline } from "node:stream";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { systemClock } from "../../operator/kube/clock.ts";
 import { startInformers } from "../../operator/kube/informers.ts";
 import { pods, services } from "../../operator/kube/kinds.ts";
@@ -52,6 +54,6 @@ export async function startSeatBalancer(cluster: EmbeddedCluster, seats: readonl
     for (const name of portNames) {
       const server = createServer({ noDelay: true }, (client) => forward(client, seat, name));
       const port = seatPorts(cluster, seat)[name];
-      await once(server.listen({ host: "127.0.0.1", port, signal: AbortSignal.any([signal]) }), "listening");
+      await once(server.listen({ host: "127.0.0.1", port, signal: anySignal(signal) }), "listening");
     }
 }

@@ -1,8 +1,10 @@
 /** Sends instant payments between two sample banks (`examples/bank/`), one for each way that a payment can end. */
+
 import { randomUUID } from "node:crypto";
 import { checkPayment, closedAccount, customer, decideRequests } from "../../examples/bank/bank.ts";
 import { connect, type Gateway } from "../../examples/bank/gateway.ts";
 import { type Incoming, instantPayment, paymentReturn } from "../../examples/bank/messages.ts";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import type { ValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 
 export const debtor = { bic: "QSWADEFFXXX", ...customer };
@@ -38,7 +40,7 @@ export function hasSampleBanks({ spec }: ValidatorSwarm): boolean {
 /** Runs all scenarios concurrently. Rejects with a message for the user if one ends differently. */
 export async function sendInstantPayments(url: string, stopping: AbortSignal): Promise<readonly InstantResult[]> {
   const done = new AbortController();
-  const signal = AbortSignal.any([stopping, done.signal]);
+  const signal = anySignal(stopping, done.signal);
   let lastEvent = "none";
   const log = (line: string) => {
     lastEvent = line;

@@ -2,6 +2,7 @@
  * One feed over a hub and its shards. Each chain is read by itself, in its own order, and entries are passed on as
  * they are ready. A chain that is down or slow keeps its place in the cursor, and holds up no other.
  */
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { createCondition } from "../../lib/async/condition.ts";
 import type { FeedName } from "../delivery/block-places.ts";
 import { formatCursor, MAX_LANES, parseCursor, placeOf, type Resume, resumeAfter } from "../delivery/feed-cursor.ts";
@@ -46,7 +47,7 @@ class ChainReader {
   constructor(source: Source, name: FeedName, place: string, maxLanes: number) {
     this.chain = source.gateway;
     this.place = place;
-    this.events = readChain(source, name, place, maxLanes, AbortSignal.any([this.stop.signal, this.chain.signal]));
+    this.events = readChain(source, name, place, maxLanes, anySignal(this.stop.signal, this.chain.signal));
     this.advance();
   }
 

@@ -1,6 +1,8 @@
 /** Polls validators for the chain's directory, and detects when they have moved to another chain. */
+
 import type { Logger } from "pino";
 import type { Validator } from "../../client/validator-pool.ts";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { bytesEqual } from "../../protocol/codec/binary-reader-writer.ts";
 import type { Directory } from "./participant-directory.ts";
@@ -64,7 +66,7 @@ export function watchDirectory(options: DirectoryWatchOptions): DirectoryWatch {
 
   /** Resolves when the next poll is due, or the directory seems to be stale. */
   async function rest(directory: Directory): Promise<void> {
-    const wake = AbortSignal.any([signal, stale.signal]);
+    const wake = anySignal(signal, stale.signal);
     await sleep(CONFIRM_INTERVAL_MS - RETRY_DELAY_MS, wake);
     for (let rested = CONFIRM_INTERVAL_MS; rested < POLL_INTERVAL_MS; rested += CONFIRM_INTERVAL_MS) {
       if (signal.aborted || (wake.aborted && patienceMs === 0)) return;

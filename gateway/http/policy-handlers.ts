@@ -2,6 +2,7 @@
 
 import type { IncomingMessage } from "node:http";
 import { submitOrder } from "../../client/submit-order.ts";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import { supersededReason } from "../../protocol/ledger/governance-admission.ts";
 import { isPolicyAction } from "../../protocol/ledger/state/governance/policy-actions.ts";
@@ -56,7 +57,7 @@ export async function relayOrder(exchange: Exchange, request: IncomingMessage): 
   const { authority, action } = parsed.value;
   if (authority !== "institution" || !isPolicyAction(action) || action.bic !== caller.institution.bic)
     return problem(403, "a gateway relays only your own orders on your access and controls");
-  const signal = AbortSignal.any([gateway.signal, AbortSignal.timeout(submitTimeoutMs)]);
+  const signal = anySignal(gateway.signal, AbortSignal.timeout(submitTimeoutMs));
   for (; !signal.aborted; await sleep(POLL_MS, signal)) {
     const directory = gateway.directory();
     const outcome = directory && (await submitOrder(gateway.validators, directory, transaction, submitTimeoutMs / 4));

@@ -1,6 +1,8 @@
 /** Fetches a revocation list from an address that the installation allows, within bounds of size and time. */
+
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { memoize } from "../../lib/memoize.ts";
 import { lookup } from "../../lib/net/dns-lookup.ts";
 import { createOutgoingAgent, explanationOf } from "../../lib/net/outgoing/agent.ts";
@@ -25,7 +27,7 @@ const agentFor = memoize((protocol: string) => createOutgoingAgent(protocol, { k
 /** Never rejects. A redirect is not followed: it could lead to a host that is not allowed. */
 export async function download(url: string, stop: AbortSignal, timeoutMs = 10_000): Promise<Buffer | Unusable> {
   const timeout = AbortSignal.timeout(timeoutMs);
-  const signal = AbortSignal.any([stop, timeout]);
+  const signal = anySignal(stop, timeout);
   try {
     const headers = { "cache-control": "no-cache", "user-agent": "validator-swarm" };
     const outgoing = request(url, { agent: agentFor(new URL(url).protocol), headers, signal });

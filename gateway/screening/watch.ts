@@ -1,5 +1,6 @@
 /** Background work for each institution with a hook: screens the participants, and measures its desk's backlog. */
 
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { sleep } from "../../lib/async/sleep.ts";
 import type { LookupScope } from "../chain/message-lookup.ts";
 import type { Directory } from "../chain/participant-directory.ts";
@@ -26,7 +27,7 @@ export function watchScreening(options: WatchOptions, pollMs = 15_000): Promise<
   async function watch(service: ScreeningService): Promise<void> {
     let screened = "";
     // Hundreds of institutions would exceed the listeners of one signal.
-    const own = AbortSignal.any([signal]);
+    const own = anySignal(signal);
     for (; !own.aborted; await sleep(directory() ? pollMs : 100, own)) {
       const known = directory();
       if (known === undefined) continue;

@@ -3,6 +3,7 @@
  * watch after interruptions, and lists again when the server no longer has the changes in between. It runs until its
  * signal is aborted, whatever the server does, and limits its rate of requests.
  */
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { type ApiClient, type ApiFailure, createFailure } from "./api-client.ts";
 import { type Backoff, backoffDelay, defaultBackoff } from "./backoff.ts";
 import { type Clock, sleep } from "./clock.ts";
@@ -112,7 +113,7 @@ export function startListWatch(options: ListWatchOptions): ListWatch {
     await sleep(clock, waitMs, eitherSignal());
   }
 
-  const eitherSignal = () => AbortSignal.any([signal, interrupt.signal]);
+  const eitherSignal = () => anySignal(signal, interrupt.signal);
 
   async function list(): Promise<void> {
     // A refresh requested from here on needs a new list, because this one may already be too old for it.

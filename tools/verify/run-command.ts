@@ -1,4 +1,5 @@
 /** Runs a command that is no test file, such as `npm run check`. */
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { startCpuMeter } from "./cpu-time.ts";
 import type { Result } from "./history.ts";
 import { runGroup } from "./process-group.ts";
@@ -15,7 +16,7 @@ export async function runCommand(command: string, options: RunOptions): Promise<
   let counts: RegExpExecArray | undefined;
   const succeeded = await runGroup(command.split(" "), {
     env: options.env,
-    signal: AbortSignal.any([options.signal, overdue]),
+    signal: anySignal(options.signal, overdue),
     onLine(line) {
       counts = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?/.exec(line) ?? counts;
       options.onLine(line);

@@ -1,5 +1,7 @@
 /** Runs test files through vitest, and ends those that take too long. */
+
 import { join } from "node:path";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import type { Result } from "./history.ts";
 import { runGroup } from "./process-group.ts";
 import type { VitestEvent } from "./vitest-process.ts";
@@ -55,7 +57,7 @@ async function runVitest(files: readonly string[], options: FileOptions): Promis
     if (files.length > 1) options.onResult(file, result);
   });
   const overdue = new AbortController();
-  const signal = AbortSignal.any([options.signal, overdue.signal]);
+  const signal = anySignal(options.signal, overdue.signal);
   const watchdog = setInterval(() => {
     if (!signal.aborted && run.failOverdue(options.limitMinutes)) overdue.abort();
   }, 250);

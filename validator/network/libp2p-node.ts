@@ -5,6 +5,7 @@ import { type Identify, identify } from "@libp2p/identify";
 import type { PrivateKey, Transport, Upgrader } from "@libp2p/interface";
 import { tcp } from "@libp2p/tcp";
 import { createLibp2p, type Libp2p } from "libp2p";
+import { anySignal } from "../../lib/async/any-signal.ts";
 import { maxSlowdown } from "../../lib/async/slowdown.ts";
 import { lookup } from "../../lib/net/dns-lookup.ts";
 import type { PeerName } from "../driver/io-interfaces.ts";
@@ -54,7 +55,7 @@ function withHandshakeDeadline(transport: Transport, timeoutMs: number, slowdown
     const upgradeInbound: Upgrader["upgradeInbound"] = (connection, options) => {
       handshakes += 1;
       const upgrade = (late: AbortSignal) =>
-        upgrader.upgradeInbound(connection, { ...options, signal: AbortSignal.any([options.signal, late]) } as never);
+        upgrader.upgradeInbound(connection, { ...options, signal: anySignal(options.signal, late) } as never);
       return withStretchedDeadline(timeoutMs, patience, upgrade).finally(() => handshakes--);
     };
     return createListener({ ...rest, upgrader: Object.assign(Object.create(upgrader), { upgradeInbound }) });

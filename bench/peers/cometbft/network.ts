@@ -1,9 +1,11 @@
 /** Four CometBFT validators on loopback, with the fastest settings that still sync the log before every vote. */
+
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { openSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { z } from "zod";
+import { anySignal } from "../../../lib/async/any-signal.ts";
 import { ed25519Signer } from "../../../lib/keys/ed25519.ts";
 import { install, programs } from "../../../testkit/programs/programs.ts";
 import { reservePorts } from "../../../testkit/swarm/ports.ts";
@@ -128,7 +130,7 @@ async function startNetwork(
     await Promise.all(processes.map(stopNode));
     process.removeListener("exit", killAll);
   });
-  await Promise.all(ports.map(({ rpc }) => awaitReady(rpc, AbortSignal.any([signal, AbortSignal.timeout(startMs)]))));
+  await Promise.all(ports.map(({ rpc }) => awaitReady(rpc, anySignal(signal, AbortSignal.timeout(startMs)))));
   const running = stack.move();
   return {
     target: { system: "cometbft", ...workload, urls: ports.map(({ rpc }) => `ws://127.0.0.1:${rpc}/websocket`) },

@@ -1,10 +1,12 @@
 /** A PostgreSQL primary and a synchronous standby on loopback, with the fastest settings that lose no commit. */
+
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { openSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "pg";
+import { anySignal } from "../../../lib/async/any-signal.ts";
 import {
   canEnter,
   environmentOf,
@@ -70,7 +72,7 @@ export function preparePostgres(progress: (line: string) => void): readonly Syst
 
 async function startCluster(installed: string, client: ClientOptions, options: Context): Promise<Chain> {
   const { own, password, programs, asUser, run } = prepareServerFolder(installed, options.directory);
-  const signal = AbortSignal.any([options.signal, AbortSignal.timeout(startMs)]);
+  const signal = anySignal(options.signal, AbortSignal.timeout(startMs));
   const ports = await reservePorts();
   const logFile = join(own, "log");
   const log = openSync(logFile, "a");

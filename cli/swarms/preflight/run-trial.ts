@@ -1,4 +1,5 @@
 /** Runs the pod that tries a component's buckets, reads its verdicts, and deletes it. */
+import { anySignal } from "../../../lib/async/any-signal.ts";
 import { sleep, systemClock } from "../../../operator/kube/clock.ts";
 import { pods } from "../../../operator/kube/kinds.ts";
 import {
@@ -53,7 +54,7 @@ export async function runTrial(cluster: ClusterAccess, trial: Trial, options: Tr
 
 /** Returns the pod's last status. The pod itself may never end, because a service mesh adds containers. */
 async function awaitEnd(cluster: ClusterAccess, path: string, { buckets }: Trial, options: TrialOptions) {
-  const over = AbortSignal.any([options.signal, AbortSignal.timeout(options.timeoutMs)]);
+  const over = anySignal(options.signal, AbortSignal.timeout(options.timeoutMs));
   let status: JsonRecord = {};
   const isDecided = ({ container }: Trial["buckets"][number]) => {
     const { terminated, waiting } = stateOf(status, container);

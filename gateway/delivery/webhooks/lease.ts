@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import type { Logger } from "pino";
 import { CURSORS_ANNOTATION, MAX_ANNOTATION_LENGTH } from "../../../client/shard-room.ts";
+import { anySignal } from "../../../lib/async/any-signal.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
 import type { Lease, LeaseClient } from "../../runtime/lease-client.ts";
 import type { Metrics } from "../../runtime/metrics.ts";
@@ -66,7 +67,7 @@ export class WebhookLease {
       await this.exchange(seesChain() ? this.identity : "");
       if (this.term === undefined) continue;
       const { lost } = this.term;
-      const until = AbortSignal.any([signal, lost.signal]);
+      const until = anySignal(signal, lost.signal);
       log.info("this gateway sends the webhooks");
       metrics.gateway_webhook_sender.set({ lease: client.name }, 1);
       await Promise.all([send(until), renew(until)]).finally(() => lost.abort());

@@ -3,6 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "pino";
+import { anySignal } from "../../../lib/async/any-signal.ts";
 import { backoffDelayMs } from "../../../lib/async/backoff.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
 import { deadline } from "../../../lib/async/timeout-after-io.ts";
@@ -118,7 +119,7 @@ class Pusher {
     this.epoch = epoch;
     this.lastError = lastError;
     this.backlog = new Backlog(parseCursor(options.scopeOf(0).directory, cursor)!);
-    this.signal = AbortSignal.any([options.signal, this.replaced.signal]);
+    this.signal = anySignal(options.signal, this.replaced.signal);
     setMaxListeners(0, this.signal);
   }
 
@@ -253,7 +254,7 @@ class Pusher {
       feed: name,
       entry: { ...entry, resume: this.backlog.resumeWith(entry) },
       refusals,
-      signal: AbortSignal.any([request.signal, timeout]),
+      signal: anySignal(request.signal, timeout),
       onRefusal: fail,
     }).finally(() => this.open.delete(request));
     if (result.kind === "answered") metrics.gateway_webhooks_total.inc({ result: "delivered" });

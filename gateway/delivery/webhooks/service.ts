@@ -1,6 +1,8 @@
 /** A gateway's webhooks: runs their senders, tells their state, and takes replays. */
+
 import { join } from "node:path";
 import type { Logger } from "pino";
+import { anySignal } from "../../../lib/async/any-signal.ts";
 import { createCondition } from "../../../lib/async/condition.ts";
 import { sleep } from "../../../lib/async/sleep.ts";
 import { defaultEntryBytes } from "../../../protocol/bank-settings.ts";
@@ -152,7 +154,7 @@ export class Webhooks {
       const joined = this.joined.wait();
       for (const chain of this.chains.values().filter((each) => !started.has(each))) {
         started.add(chain);
-        running.push(work({ ...chain, signal: AbortSignal.any([until, chain.signal]) }));
+        running.push(work({ ...chain, signal: anySignal(until, chain.signal) }));
       }
       await Promise.race([joined, Promise.all(running).then(() => joined)]);
     }
@@ -185,7 +187,7 @@ export class Webhooks {
       const own = [...records.keys()].filter((key) => `${key}/`.startsWith(`${receiver.bic}/${name}/`));
       // What an earlier sender knew says nothing of a chain that this one cannot read.
       for (const key of own) forgetStatus(records, key);
-      return this.onEachChain(AbortSignal.any([until]), async (chain) => {
+      return this.onEachChain(anySignal(until), async (chain) => {
         await runAsInstitution(`${receiver.bic} feeds`, () => pushFeed({ ...chain, ...feed }));
         if (!until.aborted) forgetStatus(records, recordName(receiver.bic, name, chain.name));
       });
@@ -197,7 +199,7 @@ export class Webhooks {
     const { requestsUrl: url, maxOpenRequests, ...bank } = this.banks.get(bic)!;
     if (url === undefined) return;
     const withSlot = createSlots<number>(maxOpenRequests);
-    await this.onEachChain(AbortSignal.any([this.options.signal]), (chain) =>
+    await this.onEachChain(anySignal(this.options.signal), (chain) =>
       runAsInstitution(`${bic} requests`, () =>
         pushRequests({
           ...chain,

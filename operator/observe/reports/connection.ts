@@ -3,10 +3,12 @@
  * at a time. A validator can cost at most one bounded message every half `statusEveryMs`, and an idle connection ends
  * after `idleTimeoutMs`.
  */
+
 import { randomBytes } from "node:crypto";
 import { ConnectError } from "@connectrpc/connect";
 import { type ConnectOptions, connectValidator } from "../../../client/connect.ts";
 import { sanitizeText } from "../../../client/sanitize-text.ts";
+import { anySignal } from "../../../lib/async/any-signal.ts";
 import type { TlsPems } from "../../../lib/service/tls-files.ts";
 import { sha256 } from "../../../protocol/crypto/hash.ts";
 import { challengeLength } from "../../../protocol/crypto/peer-key-challenge.ts";
@@ -114,7 +116,7 @@ export function connect(target: ReportTarget, handlers: ConnectionHandlers, opti
     const onIdle = () => idle.abort(new Error(`it sent nothing for ${idleTimeoutMs / 1_000} s`));
     let cancel = clock.after(idleTimeoutMs, onIdle);
     try {
-      for await (const status of admin.watchStatus(wanted, { signal: AbortSignal.any([signal, idle.signal]) })) {
+      for await (const status of admin.watchStatus(wanted, { signal: anySignal(signal, idle.signal) })) {
         cancel();
         handlers.onStatus(readStatus(status));
         succeeded();

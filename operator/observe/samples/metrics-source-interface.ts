@@ -1,7 +1,9 @@
 /** The port for samples, with two sources: the validators' own endpoints, and a Prometheus that scrapes them. */
+
 import { once } from "node:events";
 import http from "node:http";
 import https from "node:https";
+import { anySignal } from "../../../lib/async/any-signal.ts";
 import { deadline } from "../../../lib/async/timeout-after-io.ts";
 import { explanationOf } from "../../../lib/net/outgoing/agent.ts";
 import type { Reading } from "./metrics-reading.ts";
@@ -43,7 +45,7 @@ interface FetchOptions {
 /** Makes one request with limits on size and time, and follows no redirect. A failure's reason does not quote the answer. */
 export async function fetchText(url: string, { form, agent }: FetchOptions, signal: AbortSignal): Promise<FetchResult> {
   try {
-    const within = AbortSignal.any([signal, deadline(timeoutMs)]);
+    const within = anySignal(signal, deadline(timeoutMs));
     const posting = form && { method: "POST", headers: { "content-type": "application/x-www-form-urlencoded" } };
     const request = (url.startsWith("https:") ? https : http).request(url, { ...posting, agent, signal: within });
     // The wait for the response, or the reading of its body, gets the same error.

@@ -1,7 +1,9 @@
 /** The calls of the backup role: reading checkpoints and the audit trail, and providing a state to restore. */
+
 import { constants } from "node:http2";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
+import { anySignal } from "../../../lib/async/any-signal.ts";
 import { createTransferDeadline } from "../../../lib/async/transfer-deadline.ts";
 import { encodeBlock } from "../../../protocol/codec/block.ts";
 import { encodeCertificate } from "../../../protocol/codec/certificate.ts";
@@ -45,7 +47,7 @@ export function routeBackup(
       const services = requireServices(host);
       const release = checkpointReaders.acquire(context.values.get(callerKey));
       const readDeadline = createTransferDeadline(maxReadMs);
-      const signal = AbortSignal.any([context.signal, readDeadline.signal]);
+      const signal = anySignal(context.signal, readDeadline.signal);
       const stream = context.values.get(streamKey);
       // A client that stays connected without reading would pin the checkpoint and the blocks above it forever.
       readDeadline.signal.addEventListener("abort", () => {

@@ -4,8 +4,9 @@ import { sleep } from "../../lib/async/sleep.ts";
 import { tryParseJson } from "../../lib/json.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
-import { proposalSchema } from "../../protocol/ledger/state/governance/action.ts";
+import { type Action, proposalSchema } from "../../protocol/ledger/state/governance/action.ts";
 import type { LinkAction } from "../../protocol/ledger/state/governance/link-actions.ts";
+import { maxProposalLifetimeMs } from "../../protocol/ledger/state/governance/memory.ts";
 import { proposalId, shortId } from "../../protocol/ledger/state/governance/transaction.ts";
 import { type Failed, failed } from "../cluster/api-error-messages.ts";
 import { getObject, noSignal } from "../cluster/api-reads.ts";
@@ -83,9 +84,17 @@ export async function until<Result extends { readonly kind: string }>(
   }
 }
 
-/** Two proposals of one link differ in the time of their anchors. */
-const essenceOf = (action: object) =>
+const withoutTimes = (action: object) =>
   JSON.parse(JSON.stringify(action, (field, value) => (field === "time" ? undefined : value)));
+const anchorTimeOf = (action: Action) => (action.kind === "set-link" ? (action.peer?.time ?? 0) : 0);
+
+/**
+ * Two proposals of one link differ in the time of their anchors. One that is older than its proposal can be is not
+ * adopted, or a single governor could have the others approve an anchor that has expired.
+ */
+export const doesTheSame = (open: Action, wanted: LinkAction): boolean =>
+  isDeepStrictEqual(withoutTimes(open), withoutTimes(wanted)) &&
+  anchorTimeOf(wanted) - anchorTimeOf(open) <= maxProposalLifetimeMs;
 
 /** Proposes the action unless it is proposed already, and waits until the chain shows it. */
 export async function govern(
@@ -101,7 +110,7 @@ export async function govern(
   const open = proposals.find(({ id, document = "" }) => {
     const proposal = proposalSchema.safeParse(tryParseJson(document)).data;
     if (!proposal || proposalId(chain.chainId, proposal) !== id) return false;
-    return isDeepStrictEqual(essenceOf(proposal.action), essenceOf(action));
+    return doesTheSame(proposal.action, action);
   });
   if (exportTo) {
     // Approvals add up only if they are of the same proposal.

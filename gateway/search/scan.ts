@@ -1,11 +1,16 @@
 /** Reads a bank's payments with their references from its blocks, newest first, within a budget. */
 
+import { create } from "@bufbuild/protobuf";
 import { bytesEqual, toHex } from "../../protocol/codec/binary-reader-writer.ts";
 import { readRecord } from "../../protocol/codec/payment-message.ts";
 import { pendingId } from "../../protocol/codec/pending-payment.ts";
 import { currencyOf } from "../../protocol/ledger/state/accounts/currencies.ts";
 import { isPending, isReceived } from "../../protocol/ledger/state/receipt-codes.ts";
-import type { PendingPayment, SettledBlock } from "../../protocol/proto/validator/v1/validator_pb.js";
+import {
+  MessageOutcomeSchema,
+  type PendingPayment,
+  type SettledBlock,
+} from "../../protocol/proto/validator/v1/validator_pb.js";
 import { readHistory, readSettledHeight } from "../chain/block-history.ts";
 import { isDecisionId } from "../chain/decision-ids.ts";
 import { requestIn } from "../chain/funding-requests.ts";
@@ -283,24 +288,25 @@ export async function withFields(asker: SearchScope, payment: KnownPayment): Pro
   return scanned && foundOn(scope, scanned.payments[0] ?? payment);
 }
 
+function describeWaiting(pending: PendingPayment, opened: MessageWithPayload): KnownPayment {
+  const { sender, reason: code, height, messageIdHash, index } = pending;
+  const record = readRecord(pending.record, 0);
+  return { sender, record, code, height: Number(height), messageIdHash, pending, fields: fieldsAt(opened, index) };
+}
+
 /** Leaves out the payments whose private fields are not served. */
 export async function withPayloads(scope: SearchScope, waiting: readonly PendingPayment[]) {
   const found: KnownPayment[] = [];
   await forEachConcurrently([...Map.groupBy(waiting, ({ message }) => toHex(message)).values()], async (ofMessage) => {
     const opened = await fetchMessage(payloadSources(scope), ofMessage[0]!, ofMessage[0]!.height, scope.timeoutMs);
-    for (const pending of opened ? ofMessage : []) {
-      const { sender, reason: code, height, messageIdHash, index } = pending;
-      const record = readRecord(pending.record, 0);
-      const fields = fieldsAt(opened!, index);
-      found.push({ sender, record, code, height: Number(height), messageIdHash, pending, fields });
-    }
+    if (opened) found.push(...ofMessage.map((pending) => describeWaiting(pending, opened)));
   });
   return found;
 }
 
 /**
- * Lists the wanted ones among all payments of the bank that wait in the ledger. Undefined without a quorum, or if the
- * private fields of one are not served, since that one may be wanted.
+ * Lists the wanted ones among all payments of the bank that wait in the ledger. Undefined without a quorum, or while
+ * private fields that are not erased cannot be read, since their payment may be wanted.
  */
 export async function scanWaiting(scope: SearchScope, isWanted: ScanFilter["isWanted"]) {
   const { institution } = scope;
@@ -309,9 +315,19 @@ export async function scanWaiting(scope: SearchScope, isWanted: ScanFilter["isWa
     const page = await readPendingPage(scope, { institution, pageToken });
     if (page === undefined || page === "invalid") return undefined;
     const own = page.payments.filter(({ sender }) => sender === institution);
-    const described = await withPayloads(scope, own);
-    if (described.length < own.length) return undefined;
-    found.push(...described.filter(isWanted));
+    const messages = new Map(
+      own.map(({ message, height }) => [
+        toHex(message),
+        { outcome: create(MessageOutcomeSchema, { message }), height },
+      ]),
+    );
+    const fetched = await fetchSettled(() => scope, [...messages.values()], AbortSignal.timeout(SCAN_BUDGET.stalledMs));
+    for (const pending of own) {
+      const opened = fetched?.get(toHex(pending.message));
+      if (opened === undefined || opened === "delayed") return undefined;
+      const payment = opened === "erased" ? undefined : describeWaiting(pending, opened);
+      if (payment && isWanted(payment)) found.push(payment);
+    }
     pageToken = page.next as string | undefined;
   }
   return found;

@@ -72,9 +72,9 @@ async function beginLongChain(budget: Partial<typeof SCAN_BUDGET>, payments?: re
 }
 
 /** Has the validators fail these requests for payloads, and returns how often they did. */
-function failPayloads(isFailed: (heights: readonly bigint[]) => boolean) {
+function failPayloads(isFailed: (heights: readonly bigint[]) => boolean, code = Code.Unavailable) {
   let failed = 0;
-  const fail = failWith("too slow", Code.Unavailable);
+  const fail = failWith("not served", code);
   it.swarm.scriptAll({ getPrivate: ({ heights }) => (isFailed(heights) && ++failed ? fail() : undefined) });
   return () => failed;
 }
@@ -466,12 +466,19 @@ describe("a recall", () => {
   });
 
   test("is not forwarded while the references of an old queued payment cannot be read", async () => {
-    await beginLongChain({ ms: 0 }, [{ ...queued, endToEndId: "E-1" }]);
+    await beginLongChain({ ms: 0, stalledMs: 3_000 }, [{ ...queued, endToEndId: "E-1" }]);
     const failed = failPayloads((heights) => heights.includes(1n));
     const document = writeRecall({ endToEndId: "E-1" }, { time: now });
     expect([await send(payer, document), failed() > 0]).toEqual(["503", true]);
     it.swarm.scriptAll({});
     expect(await send(payer, document)).toBe("cancelled");
+  });
+
+  test("is not held up by another queued payment whose references are erased", async () => {
+    await beginLongChain({ ms: 0 }, [queued]);
+    await pay([{ ...queued, uetr: uetrAt(999), endToEndId: "NEW" }], "NEW");
+    const failed = failPayloads((heights) => heights.includes(1n), Code.FailedPrecondition);
+    expect([await recall({ endToEndId: "NEW" }), failed() > 0]).toEqual(["cancelled", true]);
   });
 
   test("cancels the payment of the named file, where two agents use one TxId", async () => {

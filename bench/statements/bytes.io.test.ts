@@ -33,6 +33,7 @@ test("a bank with 1 % of a day's payments reads no block, and at most 5 % of the
     return store.getPart(key, offset, length);
   };
   const head = (await loadHead(store, day.chain.chainId))!;
+  expect(head.replayableFrom, "the benchmark ends at an unproven range").toBeUndefined();
   const snapshot = (await openSnapshot(createBlobReader({ ...store, getPart }), head))!;
   read.clear();
   const { open: openKey } = openDataKeys(openKeyDirectory(folder), head);

@@ -146,9 +146,10 @@ export function executeDay(build: LoadedBuild, options: DayOptions): Day {
       const first = served + 1;
       served = Math.min(height, eraEndOf(first), served + blocksPerRange);
       const { directory, directoryPath } = chain.ledger().directoryProof(height, new Uint8Array(0))!;
-      const range = build.encodeRange(chain.range(first, served));
+      const range = chain.range(first, served);
       ranges.set(first, {
-        range,
+        range: build.encodeRange(range),
+        finalBlocks: chain.finalBlocks(range),
         handovers: [],
         directory: first === 1 ? directory : new Uint8Array(0),
         directoryPath,

@@ -4,23 +4,15 @@ import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { expect, onTestFinished } from "vitest";
 import { toHex } from "../../../protocol/codec/binary-reader-writer.ts";
 import { checkMessage, messageHash, messageIdHash } from "../../../protocol/codec/payment-message.ts";
-import { blockWith } from "../../../protocol/codec/testing/builders.ts";
 import { unwrap } from "../../../protocol/codec/testing/unwrap.ts";
-import { height as toHeight, zeroDigest } from "../../../protocol/consensus/types.ts";
 import { canonicalJson } from "../../../protocol/ledger/canonical-json.ts";
 import { type BlockRange, encodeRange } from "../../../protocol/ledger/proofs/block-range-codec.ts";
-import { encodeFinalBlocks, type FinalBlock } from "../../../protocol/ledger/proofs/final-blocks.ts";
 import { decodeProof, verifyProof } from "../../../protocol/ledger/proofs/settlement-proof.ts";
 import type { Genesis } from "../../../protocol/ledger/state/genesis.ts";
 import type { SomeControls } from "../../../protocol/ledger/state/institutions/controls.ts";
 import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-window.ts";
 import { delegating, testGenesis } from "../../../protocol/ledger/testing/chain.ts";
-import {
-  createSignedChain,
-  finalizationOf,
-  membersNamed,
-  type SignedChain,
-} from "../../../protocol/ledger/testing/signed-chain.ts";
+import { createSignedChain, membersNamed, type SignedChain } from "../../../protocol/ledger/testing/signed-chain.ts";
 import { GetMessageResponse_State as State } from "../../../protocol/proto/validator/v1/validator_pb.js";
 import { BlockPrunedError } from "../../../validator/driver/service-interfaces.ts";
 import {
@@ -73,18 +65,6 @@ export async function runArchiver(settings: ArchiverSettings | (() => ArchiverSe
   return { ...archiver, client: createClients(`http://127.0.0.1:${archiver.port}`).settlement };
 }
 
-/** Returns certified blocks at the range's heights. They cannot be executed, because the chain skips blocks. */
-function finalBlocksOf(chain: SignedChain, { first, last }: BlockRange): Uint8Array {
-  const { epochConfig } = chain.ledger();
-  const { chainId, epoch } = epochConfig;
-  const blocks: FinalBlock[] = [];
-  for (let at = first; at <= last; at++) {
-    const block = blockWith({ chainId, epoch, height: toHeight(at), parent: blocks.at(-1)?.block.hash ?? zeroDigest });
-    blocks.push({ block, finalization: at === last ? finalizationOf(epochConfig, block) : undefined });
-  }
-  return encodeFinalBlocks(blocks);
-}
-
 export async function serveChain(chain = createSignedChain()) {
   servedChains.set(canonicalJson(chain.genesis), chain);
   const delegate = signerNamed("any");
@@ -116,7 +96,7 @@ export async function serveChain(chain = createSignedChain()) {
         const range = faults.tamper(chain.range(first));
         return {
           range: encodeRange(range),
-          ...(withFinalBlocks && faults.provesHeaders && { finalBlocks: finalBlocksOf(chain, range) }),
+          ...(withFinalBlocks && faults.provesHeaders && { finalBlocks: chain.finalBlocks(range) }),
           handovers: [],
           ...chain.ledger().directoryProof(top, knownDirectory)!,
         };

@@ -14,6 +14,7 @@ import {
   type GovernanceTransaction,
   height,
   view,
+  zeroDigest,
 } from "../../consensus/types.ts";
 import { type BlsSigner, blsSigner } from "../../crypto/bls.ts";
 import { signatureChecks } from "../../crypto/set-signature-checks.ts";
@@ -23,6 +24,7 @@ import { createOutcomeMatcher } from "../block-outcome.ts";
 import { canonicalJson } from "../canonical-json.ts";
 import { blockLeaf } from "../proofs/block-range.ts";
 import { type BlockRange, hasReceipts, type RangeBlock, type RangeProof } from "../proofs/block-range-codec.ts";
+import { encodeFinalBlocks, type FinalBlock } from "../proofs/final-blocks.ts";
 import { genesisAnchor } from "../proofs/validator-set-handover.ts";
 import { restoredState } from "../restore/disaster-recovery.ts";
 import { decodeSnapshot, type SnapshotContent } from "../snapshot-codec.ts";
@@ -81,6 +83,17 @@ export function proveHeight(ledger: SettlementLedger, at: number, time: number):
     header,
     finalization: finalizationOf(ledger.epochConfig, block),
   };
+}
+
+/** Returns certified blocks at the range's heights. They cannot be executed, because the chain skips blocks. */
+function finalBlocksOf(config: EpochConfig, { first, last }: BlockRange): Uint8Array {
+  const { chainId, epoch } = config;
+  const blocks: FinalBlock[] = [];
+  for (let at = first; at <= last; at++) {
+    const block = blockWith({ chainId, epoch, height: height(at), parent: blocks.at(-1)?.block.hash ?? zeroDigest });
+    blocks.push({ block, finalization: at === last ? finalizationOf(config, block) : undefined });
+  }
+  return encodeFinalBlocks(blocks);
 }
 
 /** Returns the arguments of `createSignedChain` for a chain that continues from the ledger's present state. */
@@ -185,5 +198,6 @@ export function createSignedChain(
       firstPath: ledger.history.path(first - 1, ledger.executed.height)!.era,
       proof: proveHeight(ledger, last, time),
     }),
+    finalBlocks: (range: BlockRange) => finalBlocksOf(ledger.epochConfig, range),
   };
 }

@@ -145,7 +145,8 @@ const moved = step("a blue-green rollout moves every seat to new keys, and then 
     spec: { containers: [{ name: "gateway", image: nextImage }] },
   });
   await until(() => stages.has("Promoted") || stages.has("RollingBack"));
-  expect(status?.rollout).toMatchObject({ stage: "Promoted", message: "", updatedSeats: seats });
+  expect(status?.rollout).toMatchObject({ stage: "Promoted", updatedSeats: seats });
+  expect(status?.rollout?.message).toBeUndefined();
   expect(new Set(chainSet()?.learners.map(({ peerKey }) => peerKey))).toEqual(blue);
   expect(granted.filter(({ kind }) => kind === "rotate-seat")).toHaveLength(seats);
 
@@ -156,7 +157,7 @@ const moved = step("a blue-green rollout moves every seat to new keys, and then 
 });
 
 scenario("a seat leaves and returns, by transactions that name only its region's seats", async () => {
-  await founded();
+  await moved();
   for (const replicas of [seats - 1, seats]) {
     await change({ replicas });
     await until(() => status?.replicas === replicas && images.size === replicas);

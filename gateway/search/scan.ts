@@ -27,7 +27,7 @@ import { cutEntries, deliveredBytes, entryRoomOf } from "../delivery/entry-size.
 import { messageIdFor } from "../iso20022/envelope.ts";
 import { readPrivateFields } from "../iso20022/private-fields.ts";
 import { readReceivedFields } from "../iso20022/received-fields.ts";
-import { forEachConcurrently } from "../runtime/concurrent-lookups.ts";
+import { forEachConcurrently, lookUpAll } from "../runtime/concurrent-lookups.ts";
 import { runCooperatively } from "../runtime/fair-cpu-scheduler.ts";
 import { chainOf, foundOn, type KnownPayment, ownerOf, type SearchScope } from "./known-payment.ts";
 import type { ScanFilter, Scanned } from "./scan-types.ts";
@@ -315,19 +315,16 @@ export async function scanWaiting(scope: SearchScope, isWanted: ScanFilter["isWa
     const page = await readPendingPage(scope, { institution, pageToken });
     if (page === undefined || page === "invalid") return undefined;
     const own = page.payments.filter(({ sender }) => sender === institution);
-    const messages = new Map(
-      own.map(({ message, height }) => [
-        toHex(message),
-        { outcome: create(MessageOutcomeSchema, { message }), height },
-      ]),
-    );
-    const fetched = await fetchSettled(() => scope, [...messages.values()], AbortSignal.timeout(SCAN_BUDGET.stalledMs));
-    for (const pending of own) {
-      const opened = fetched?.get(toHex(pending.message));
-      if (opened === undefined || opened === "delayed") return undefined;
-      const payment = opened === "erased" ? undefined : describeWaiting(pending, opened);
-      if (payment && isWanted(payment)) found.push(payment);
-    }
+    // Each waiting payment may be of another large file, so only a few payloads are held at a time.
+    const ofMessages = await lookUpAll([...Map.groupBy(own, ({ message }) => toHex(message))], async ([name, some]) => {
+      const { message, height } = some[0]!;
+      const wanted = [{ outcome: create(MessageOutcomeSchema, { message }), height }];
+      const opened = (await fetchSettled(() => scope, wanted, AbortSignal.timeout(SCAN_BUDGET.stalledMs)))?.get(name);
+      if (typeof opened === "object") return some.map((one) => describeWaiting(one, opened)).filter(isWanted);
+      return opened === "erased" ? [] : undefined;
+    });
+    if (ofMessages === undefined) return undefined;
+    found.push(...ofMessages.flat());
     pageToken = page.next as string | undefined;
   }
   return found;

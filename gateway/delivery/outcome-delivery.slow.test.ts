@@ -20,13 +20,16 @@ test("an outcome counts only when F + 1 validators report the same", async () =>
     for (const message of copy.messages) message.reasons = new Uint8Array([9]);
     return copy;
   };
-  // One validator is Byzantine and two are silent: a single honest report is not enough.
+  // The Byzantine validator reports alone, so that no honest report can overtake it.
   it.swarm.scripts.set("a", { report: forge });
-  it.swarm.scripts.set("b", { report: () => undefined });
-  it.swarm.scripts.set("c", { report: () => undefined });
+  for (const seat of ["b", "c", "d"]) it.swarm.scripts.set(seat, { report: () => undefined });
   await it.submit(writeFile());
   await it.swarm.settle();
-  await until(() => forged > 0);
+  await until(() => forged === 1);
+  // The gateway asks for that block again, and a single honest report is not enough either.
+  it.swarm.scripts.delete("d");
+  it.swarm.disconnect();
+  await until(() => forged > 1);
   expect([it.settledHeight(), it.served.quotas.outcomes.used]).toEqual([0, 1]);
   // The silent ones return: two honest reports agree, and the forged one never counted.
   it.swarm.scripts.delete("b");

@@ -4,6 +4,7 @@ import { sleep } from "../../lib/async/sleep.ts";
 import { tryParseJson } from "../../lib/json.ts";
 import { checkValidatorSwarm } from "../../operator/api/validator-swarm.ts";
 import { validatorSwarms } from "../../operator/kube/kinds.ts";
+import { maxAnchorLeadMs } from "../../protocol/ledger/links/governance.ts";
 import { type Action, proposalSchema } from "../../protocol/ledger/state/governance/action.ts";
 import type { LinkAction } from "../../protocol/ledger/state/governance/link-actions.ts";
 import { maxProposalLifetimeMs } from "../../protocol/ledger/state/governance/memory.ts";
@@ -89,12 +90,13 @@ const withoutTimes = (action: object) =>
 const anchorTimeOf = (action: Action) => (action.kind === "set-link" ? (action.peer?.time ?? 0) : 0);
 
 /**
- * Two proposals of one link differ in the time of their anchors. One that is older than its proposal can be is not
- * adopted, or a single governor could have the others approve an anchor that has expired.
+ * Two proposals of one link differ in the time of their anchors. One that is older than a proposal can be, or dated
+ * ahead, is not adopted. Otherwise a single governor could have the others approve an anchor that is of no use.
  */
-export const doesTheSame = (open: Action, wanted: LinkAction): boolean =>
+export const doesTheSame = (open: Action, wanted: LinkAction, now = Date.now()): boolean =>
   isDeepStrictEqual(withoutTimes(open), withoutTimes(wanted)) &&
-  anchorTimeOf(wanted) - anchorTimeOf(open) <= maxProposalLifetimeMs;
+  anchorTimeOf(open) >= anchorTimeOf(wanted) - maxProposalLifetimeMs &&
+  anchorTimeOf(open) <= now + maxAnchorLeadMs;
 
 /** Proposes the action unless it is proposed already, and waits until the chain shows it. */
 export async function govern(

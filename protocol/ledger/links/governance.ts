@@ -43,7 +43,7 @@ export function applyLinkAction(state: ChainState, action: LinkAction, block: Ac
 }
 
 /** An anchor from the future would be trusted for longer than the trusting period, ms. */
-const maxAnchorLeadMs = 300_000;
+export const maxAnchorLeadMs = 300_000;
 
 function setLink(
   state: ChainState,

@@ -11,7 +11,7 @@ import { contradicts, findCertain, nameOfPayment } from "./originals.ts";
 import { SCAN_BUDGET } from "./scan.ts";
 import { bicOf } from "./shown.ts";
 
-/** Pages of a search that one confirmation may take on each chain, within one scan's time. */
+/** Pages of a search that one confirmation may take on each chain, within one scan's time. A UETR needs one. */
 const MAX_PAGES = 4;
 
 const hasMessageId = ({ messageId = "" }: OriginalPayment, payment: KnownPayment): boolean =>
@@ -32,16 +32,22 @@ function fits(quote: OriginalPayment, payment: KnownPayment): boolean {
   return !needsMessageId || hasMessageId(quote, payment);
 }
 
+/** A search lists a netted payment only on the page of its block, even under its UETR. Undefined: no answer. */
+async function findNetted({ books }: SearchScope, { uetr }: OriginalPayment, { counterparty, limit }: DeskQuery) {
+  return books && uetr !== undefined ? books.search({ texts: [uetr], side: "received", counterparty, limit }) : [];
+}
+
 async function searchChain(scope: SearchScope, quote: OriginalPayment, query: DeskQuery) {
-  // Unless its payer is named, a netted payment is listed on the page of its block, even under its UETR.
-  const isOnFirstPage = quote.uetr !== undefined && (scope.books === undefined || query.counterparty !== undefined);
   let after: DeskQuery["after"];
   const endsAt = performance.now() + SCAN_BUDGET.ms;
   for (let pages = 0; pages === 0 || (pages < MAX_PAGES && performance.now() < endsAt); pages++) {
     const page = await searchPayments(scope, { ...query, after });
     if (page === undefined) return undefined;
-    const found = page.payments.filter((one) => fits(quote, one)).map((one) => foundOn(scope, one));
-    if (found.length > 0 || page.next === undefined || isOnFirstPage) return { found, hasGaps: page.hasGaps };
+    const netted = await findNetted(scope, quote, query);
+    if (netted === undefined) return undefined;
+    const found = [...page.payments, ...netted].filter((one) => fits(quote, one)).map((one) => foundOn(scope, one));
+    if (found.length > 0 || page.next === undefined || quote.uetr !== undefined)
+      return { found, hasGaps: page.hasGaps };
     after = page.next;
   }
   return { found: [], hasGaps: true };

@@ -11,8 +11,11 @@ import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-
 import { newReference } from "../../../protocol/ledger/testing/chain.ts";
 import { acceptAndDrop, failWith } from "../../../testkit/virtual-time/lying-proxy.ts";
 import { recordBytes } from "../../../validator/driver/queries/pending-queries.ts";
+import { searchScopeFor } from "../../api/handler-context.ts";
 import { requestIdOf } from "../../chain/pending-lookup.ts";
 import { uuidToBytes } from "../../iso20022/uetr.ts";
+import { findConfirmed } from "../../search/confirmed-payment.ts";
+import type { BooksQuery, KnownPayment, SearchableBooks } from "../../search/known-payment.ts";
 import { FIRST_BLOCKS_AT_ONCE, SCAN_BUDGET } from "../../search/scan.ts";
 import { BANKS } from "../../testing/directory-fixture.ts";
 import {
@@ -408,6 +411,21 @@ describe("a confirmation without a UETR", () => {
     failPayloads(() => true);
     expect(await confirm("NEVER"), "nothing was read").toBe("503");
   });
+});
+
+test("a netted payment behind the newest blocks is found for a confirmation by its UETR alone", async () => {
+  await beginLongChain({ ms: 0 });
+  const scope = searchScopeFor(it.gateway, { index: BANKS.indexOf(payee), bic: payee } as never);
+  const quote = (number: number) => ({ uetr: uetrAt(number), messageId: undefined, version: undefined });
+  const settled = (await findConfirmed([scope], quote(1), payer)) as KnownPayment;
+  const netted = { ...settled, fields: undefined, record: { ...settled.record, uetr: uuidToBytes(uetrAt(999))! } };
+  const books = {
+    search: async ({ texts, heights }: BooksQuery) =>
+      texts?.includes(uetrAt(999)) && heights?.[1] !== 0 ? [netted] : [],
+    prunedHeight: async () => 0,
+  } as unknown as SearchableBooks;
+  expect(await findConfirmed([{ ...scope, books }], quote(999))).toMatchObject({ record: netted.record });
+  expect(await findConfirmed([{ ...scope, books }], quote(998))).toBe("none");
 });
 
 describe("a recall", () => {

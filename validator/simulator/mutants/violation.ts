@@ -13,6 +13,7 @@ export type Property =
   | "back-pressure"
   | "overload only slows"
   | "revocation"
+  | "settles once"
   | "a rejection is final"
   | "no starvation"
   | "governance can act"

@@ -66,6 +66,17 @@ test("a scheduled payment is judged with the priority that it has by then", () =
   expect(run([], 10_000).settled).toMatchObject([{ record: { amount: 3 }, priority: "URGT" }]);
 });
 
+test("a scheduled payment whose priority was lowered no longer overtakes the queue", () => {
+  const { sign, run, reorder, amounts, now } = start();
+  const file = sign([
+    { id: 1, amount: 5_000, priority: "HIGH" },
+    { id: 2, amount: 2, priority: "URGT", notBefore: Math.ceil(now() / 1_000) + 5 },
+  ]);
+  expect(run([file, reorder(file, 1, "NORM")]).codes.at(-1)).toBe("applied");
+  expect(run([], 10_000).settled).toEqual([]);
+  expect(amounts()).toEqual([5_000, 2]);
+});
+
 test("another bank cannot reorder a payment, and a message has room for one reorder", () => {
   const { sign, run, reorder, amounts } = start();
   const file = sign([2_000, 2_001].map((amount) => ({ id: amount, amount })));

@@ -121,7 +121,7 @@ export const pendingMutants: readonly Mutant[] = [
         replace: "",
       },
     ],
-    test: { file: "protocol/ledger/payments/pending/reordering.test.ts", title: "a scheduled payment is judged" },
+    test: { file: "protocol/ledger/payments/pending/reordering.test.ts", title: "priority was lowered" },
   },
   {
     name: "queue window stands still",

@@ -16,7 +16,7 @@ function foundBy(rule: Property, features: string, seeds: number, name: string, 
 }
 
 export const worldMutants: readonly Mutant[] = [
-  foundBy("a rejection is final", "copies", 4, "a rejected message leaves its id free", {
+  foundBy("settles once", "copies", 4, "a rejected message leaves its id free", {
     file: "protocol/ledger/payments/message-execution.ts",
     search: "ids.add(kind | messageIdKind",
     replace: "if (codes.includes(0)) ids.add(kind | messageIdKind",

@@ -4,6 +4,7 @@ import { runSeed } from "../../run-seed.ts";
 import { type Property, type Scenario, Violation } from "../violation.ts";
 
 const rules: readonly Property[] = [
+  "settles once",
   "a rejection is final",
   "no starvation",
   "governance can act",

@@ -26,18 +26,16 @@ function adoptCheckpointOnVote(swarm: () => Swarm): Pick<HarnessOptions, "signin
       return { ...signingGuard, vote };
     },
     store(member, store) {
-      const stageIds = () => {
-        const staged = store.stageIds();
-        const adopt = async (forRestart?: boolean) => {
-          await staged.adopt(forRestart);
-          swarm().nodes[member]!.syncDelay = 1_000;
-          await new Promise<void>((resolve) => {
-            resumeAdoption = resolve;
-          });
-        };
-        return Object.create(staged, { adopt: { value: adopt } });
+      // This is the last write before the member goes over. Any later one would leave the vote time to become durable.
+      const saveCheckpoint: typeof store.saveCheckpoint = async (checkpoint) => {
+        await store.saveCheckpoint(checkpoint);
+        if (member !== away || checkpoint.height <= swarm().status(away).executedHeight) return;
+        swarm().nodes[member]!.syncDelay = 1_000;
+        await new Promise<void>((resolve) => {
+          resumeAdoption = resolve;
+        });
       };
-      return Object.create(store, { stageIds: { value: stageIds } });
+      return Object.create(store, { saveCheckpoint: { value: saveCheckpoint } });
     },
   };
 }
@@ -80,6 +78,7 @@ export const returnByCheckpoint: Scenario = {
     await harness.until(jumped, 60_000, "liveness", "it takes a checkpoint");
     await harness.runFor(500);
     for (const violation of await Promise.all(checks)) if (violation) throw violation;
+    assert(nodes[away]!.syncDelay > 0, "the checkpoint did not wait for a vote");
     assert(checks.length > 0, "no vote was checked");
   },
 };

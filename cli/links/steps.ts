@@ -85,8 +85,12 @@ export async function until<Result extends { readonly kind: string }>(
   }
 }
 
-const withoutTimes = (action: object) =>
-  JSON.parse(JSON.stringify(action, (field, value) => (field === "time" ? undefined : value)));
+/** Returns the action as JSON has it, which leaves out the fields that are undefined. */
+function withoutAnchorTime(action: Action | LinkAction): unknown {
+  const hasAnchor = action.kind === "set-link" && action.peer;
+  return JSON.parse(JSON.stringify(hasAnchor ? { ...action, peer: { ...action.peer, time: undefined } } : action));
+}
+
 const anchorTimeOf = (action: Action) => (action.kind === "set-link" ? (action.peer?.time ?? 0) : 0);
 
 /**
@@ -94,7 +98,7 @@ const anchorTimeOf = (action: Action) => (action.kind === "set-link" ? (action.p
  * ahead, is not adopted. Otherwise a single governor could have the others approve an anchor that is of no use.
  */
 export const doesTheSame = (open: Action, wanted: LinkAction, now = Date.now()): boolean =>
-  isDeepStrictEqual(withoutTimes(open), withoutTimes(wanted)) &&
+  isDeepStrictEqual(withoutAnchorTime(open), withoutAnchorTime(wanted)) &&
   anchorTimeOf(open) >= anchorTimeOf(wanted) - maxProposalLifetimeMs &&
   anchorTimeOf(open) <= now + maxAnchorLeadMs;
 

@@ -7,7 +7,9 @@ import { checkCommand } from "./suites.ts";
  */
 export const gateFiles: readonly string[] = [
   // The programs work together: the operator, validators, gateways and the CLI as real processes.
-  "e2e/integration/",
+  "e2e/integration/demo.slow.test.ts",
+  "e2e/integration/gossip-only.slow.test.ts",
+  "e2e/integration/killed-gateway.slow.test.ts",
 
   // Money is conserved, a payment is made once, and no answer or proof says anything else.
   "protocol/ledger/payments/bundle-execution.slow.test.ts",

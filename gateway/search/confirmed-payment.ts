@@ -5,13 +5,13 @@ import { orderTypeOf } from "../iso20022/message-table.ts";
 import type { OriginalPayment } from "../iso20022/original-payment.ts";
 import { shownIdsOf } from "../iso20022/shown-ids.ts";
 import { lookUpAll } from "../runtime/concurrent-lookups.ts";
-import { type DeskQuery, searchPayments } from "./desk-search.ts";
+import { type DeskQuery, findByIds, searchPayments } from "./desk-search.ts";
 import { foundOn, isTransfer, type KnownPayment, type SearchScope } from "./known-payment.ts";
 import { contradicts, findCertain, nameOfPayment } from "./originals.ts";
-import { SCAN_BUDGET } from "./scan.ts";
+import { awaitNewestBlock, SCAN_BUDGET } from "./scan.ts";
 import { bicOf } from "./shown.ts";
 
-/** Pages of a search that one confirmation may take on each chain, within one scan's time. A UETR needs one. */
+/** Pages of a search that one confirmation may take on each chain, within one scan's time. */
 const MAX_PAGES = 4;
 
 const hasMessageId = ({ messageId = "" }: OriginalPayment, payment: KnownPayment): boolean =>
@@ -32,22 +32,30 @@ function fits(quote: OriginalPayment, payment: KnownPayment): boolean {
   return !needsMessageId || hasMessageId(quote, payment);
 }
 
-/** A search lists a netted payment only on the page of its block, even under its UETR. Undefined: no answer. */
-async function findNetted({ books }: SearchScope, { uetr }: OriginalPayment, { counterparty, limit }: DeskQuery) {
-  return books && uetr !== undefined ? books.search({ texts: [uetr], side: "received", counterparty, limit }) : [];
+/** The ledger and the netting books each find a UETR at any age, or know that they may have forgotten it. */
+async function lookUpUetr(scope: SearchScope, uetr: string, query: DeskQuery) {
+  const { books } = scope;
+  const { counterparty, limit } = query;
+  if ((await awaitNewestBlock(scope)) === undefined) return undefined;
+  const inLedger = await findByIds(scope, query);
+  const netted = books ? await books.search({ texts: [uetr], side: "received", counterparty, limit }) : [];
+  const pruned = books ? await books.prunedHeight() : 0;
+  if (inLedger === undefined || netted === undefined || pruned === undefined) return undefined;
+  return { payments: [...inLedger.payments, ...netted], next: undefined, hasGaps: inLedger.hasGaps || pruned > 0 };
 }
 
+/** Undefined while a source does not answer. */
 async function searchChain(scope: SearchScope, quote: OriginalPayment, query: DeskQuery) {
+  const { uetr } = quote;
   let after: DeskQuery["after"];
+  let hasGaps = false;
   const endsAt = performance.now() + SCAN_BUDGET.ms;
   for (let pages = 0; pages === 0 || (pages < MAX_PAGES && performance.now() < endsAt); pages++) {
-    const page = await searchPayments(scope, { ...query, after });
+    const page = await (uetr ? lookUpUetr(scope, uetr, query) : searchPayments(scope, { ...query, after }));
     if (page === undefined) return undefined;
-    const netted = await findNetted(scope, quote, query);
-    if (netted === undefined) return undefined;
-    const found = [...page.payments, ...netted].filter((one) => fits(quote, one)).map((one) => foundOn(scope, one));
-    if (found.length > 0 || page.next === undefined || quote.uetr !== undefined)
-      return { found, hasGaps: page.hasGaps };
+    hasGaps ||= page.hasGaps;
+    const found = page.payments.filter((one) => fits(quote, one)).map((one) => foundOn(scope, one));
+    if (found.length > 0 || page.next === undefined) return { found, hasGaps };
     after = page.next;
   }
   return { found: [], hasGaps: true };

@@ -17,7 +17,7 @@ import { searchPayments } from "../netting/search.ts";
 import { WriterTables } from "../netting/tables.ts";
 import type { WriterApi } from "../netting/writer-api.ts";
 import { BANKS, bankSeed } from "../testing/directory-fixture.ts";
-import { writeRecall, writeReturn } from "../testing/follow-up-documents.ts";
+import { writeConfirmation, writeRecall, writeReturn } from "../testing/follow-up-documents.ts";
 import { harness } from "../testing/harness.ts";
 import { writeHeld } from "../testing/instant-fixtures.ts";
 import { uetrAt, writeFile } from "../testing/pacs008-fixtures.ts";
@@ -255,6 +255,29 @@ test.for([
     const recall = writeRecall([{ uetr: uetrAt(77) }, { endToEndId: "OLD" }], { time: morning });
     const response = await it.post(recall, { "x-institution": payer, accept: "application/json" });
     expect(await response.json()).toMatchObject(answer);
+  },
+);
+
+test.for([
+  [0, 404],
+  [1, 410],
+] as const)(
+  "a confirmation finds a netted payment by its UETR, and knows of dropped blocks (%i)",
+  async ([pruned, status]) => {
+    const tables = await addNetted(pruned);
+    const uetr = uetrAt(10);
+    const row = {
+      uetr,
+      journal: "retail/1",
+      amount: 100,
+      time: morning,
+      refs: JSON.stringify({ uetr, currency: 978 }),
+    };
+    await tables.database.run(tables.savePayment({ ...row, state: "received", height: it.swarm.height, cycle: 2 }));
+    const confirm = (uetr: string) =>
+      it.post(writeConfirmation({ uetr }, { time: morning }), { "x-institution": payer });
+    expect(await (await confirm(uetr)).text()).toContain("ACSC");
+    expect((await confirm(uetrAt(77))).status).toBe(status);
   },
 );
 

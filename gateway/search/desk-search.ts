@@ -81,7 +81,7 @@ const hasReached = ({ code, pending, record }: KnownPayment): boolean =>
   code === 0 || asksReceiver(pending?.reason) || (isReceived(code) && !isUetr(uuidFromBytes(record.uetr)));
 
 /** Finds what the ledger's ids lead to, at any age. Undefined if a source does not answer. */
-async function findByIds(scope: SearchScope, query: DeskQuery) {
+export async function findByIds(scope: SearchScope, query: DeskQuery) {
   const sides = query.direction ? [query.direction] : (["sent", "received"] as const);
   const lookups = sides.flatMap((side) =>
     idsFor(scope, side, query).map(async (ids) => {

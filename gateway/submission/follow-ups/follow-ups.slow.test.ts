@@ -11,11 +11,8 @@ import { dateAt } from "../../../protocol/ledger/state/remembered-ids/duplicate-
 import { newReference } from "../../../protocol/ledger/testing/chain.ts";
 import { acceptAndDrop, failWith } from "../../../testkit/virtual-time/lying-proxy.ts";
 import { recordBytes } from "../../../validator/driver/queries/pending-queries.ts";
-import { searchScopeFor } from "../../api/handler-context.ts";
 import { requestIdOf } from "../../chain/pending-lookup.ts";
 import { uuidToBytes } from "../../iso20022/uetr.ts";
-import { findConfirmed } from "../../search/confirmed-payment.ts";
-import type { BooksQuery, KnownPayment, SearchableBooks } from "../../search/known-payment.ts";
 import { FIRST_BLOCKS_AT_ONCE, SCAN_BUDGET } from "../../search/scan.ts";
 import { BANKS } from "../../testing/directory-fixture.ts";
 import {
@@ -413,19 +410,20 @@ describe("a confirmation without a UETR", () => {
   });
 });
 
-test("a netted payment behind the newest blocks is found for a confirmation by its UETR alone", async () => {
-  await beginLongChain({ ms: 0 });
-  const scope = searchScopeFor(it.gateway, { index: BANKS.indexOf(payee), bic: payee } as never);
-  const quote = (number: number) => ({ uetr: uetrAt(number), messageId: undefined, version: undefined });
-  const settled = (await findConfirmed([scope], quote(1), payer)) as KnownPayment;
-  const netted = { ...settled, fields: undefined, record: { ...settled.record, uetr: uuidToBytes(uetrAt(999))! } };
-  const books = {
-    search: async ({ texts, heights }: BooksQuery) =>
-      texts?.includes(uetrAt(999)) && heights?.[1] !== 0 ? [netted] : [],
-    prunedHeight: async () => 0,
-  } as unknown as SearchableBooks;
-  expect(await findConfirmed([{ ...scope, books }], quote(999))).toMatchObject({ record: netted.record });
-  expect(await findConfirmed([{ ...scope, books }], quote(998))).toBe("none");
+describe("a confirmation by its UETR alone", () => {
+  const confirm = (number: number) => send(payee, writeConfirmation({ uetr: uetrAt(number) }, { time: now }));
+
+  test("needs no scan", async () => {
+    await beginLongChain({ ms: 0, stalledMs: 5_000 });
+    const failures = failPayloads((heights) => heights.length > 1);
+    expect([await confirm(1), await confirm(999), failures()]).toEqual(["ACSC", "404", 0]);
+  });
+
+  test("is not told that there is no such payment once the ledger has forgotten ids", async () => {
+    await beginLongChain({ ms: 0 });
+    it.swarm.validator.forgetUpTo({ height: 0, time: now });
+    expect(await confirm(999)).toBe("410");
+  });
 });
 
 describe("a recall", () => {

@@ -50,7 +50,11 @@ const NOT_YET = retryLater(
 
 const UNMATCHED = {
   none: [404, "NOOR", "OrgnlMsgId is no request to you, and no payment with these references has settled to you"],
-  forgotten: [410, "NOLONGERKNOWN", "no such payment is among those that can be searched; quote its UETR"],
+  forgotten: [
+    410,
+    "NOLONGERKNOWN",
+    "no such payment is among those that can be searched; quote its UETR, if you have not",
+  ],
   several: [400, "CH21", "several payments have these references; quote each one's UETR, and its payer as InstdAgt"],
 } as const;
 

@@ -41,20 +41,29 @@ async function lookUpUetr(scope: SearchScope, uetr: string, query: DeskQuery) {
   const netted = books ? await books.search({ texts: [uetr], side: "received", counterparty, limit }) : [];
   const pruned = books ? await books.prunedHeight() : 0;
   if (inLedger === undefined || netted === undefined || pruned === undefined) return undefined;
-  return { payments: [...inLedger.payments, ...netted], next: undefined, hasGaps: inLedger.hasGaps || pruned > 0 };
+  return { payments: [...inLedger.payments, ...netted], hasGaps: inLedger.hasGaps || pruned > 0 };
 }
 
 /** Undefined while a source does not answer. */
 async function searchChain(scope: SearchScope, quote: OriginalPayment, query: DeskQuery) {
-  const { uetr } = quote;
-  let after: DeskQuery["after"];
+  const fitting = (payments: readonly KnownPayment[]) =>
+    payments.filter((one) => fits(quote, one)).map((one) => foundOn(scope, one));
   let hasGaps = false;
+  if (quote.uetr !== undefined) {
+    const known = await lookUpUetr(scope, quote.uetr, query);
+    if (known === undefined) return undefined;
+    const found = fitting(known.payments);
+    hasGaps = known.hasGaps;
+    // Validators keep blocks for longer than ids, so a scan may still find what they have forgotten.
+    if (found.length > 0 || !hasGaps) return { found, hasGaps };
+  }
+  let after: DeskQuery["after"];
   const endsAt = performance.now() + SCAN_BUDGET.ms;
   for (let pages = 0; pages === 0 || (pages < MAX_PAGES && performance.now() < endsAt); pages++) {
-    const page = await (uetr ? lookUpUetr(scope, uetr, query) : searchPayments(scope, { ...query, after }));
+    const page = await searchPayments(scope, { ...query, after });
     if (page === undefined) return undefined;
     hasGaps ||= page.hasGaps;
-    const found = page.payments.filter((one) => fits(quote, one)).map((one) => foundOn(scope, one));
+    const found = fitting(page.payments);
     if (found.length > 0 || page.next === undefined) return { found, hasGaps };
     after = page.next;
   }

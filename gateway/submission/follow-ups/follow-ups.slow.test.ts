@@ -424,6 +424,16 @@ describe("a confirmation by its UETR alone", () => {
     it.swarm.validator.forgetUpTo({ height: 0, time: now });
     expect(await confirm(999)).toBe("410");
   });
+
+  test("finds a payment whose id is forgotten while its block is kept", async () => {
+    await begin();
+    const paid = { height: it.swarm.height, time: now };
+    now += 8 * DAY;
+    await it.settle(now);
+    it.swarm.validator.forgetUpTo(paid);
+    await startGateway();
+    expect(await confirm(1)).toBe("ACSC");
+  });
 });
 
 describe("a recall", () => {

@@ -1,49 +1,40 @@
 /**
- * Follows docs/tutorial/first-cluster.md on an empty cluster, and starts the resource that the README prints.
+ * Follows docs/tutorial/first-cluster.md on an empty cluster.
  *
  * The cluster reaches no registry, so the tutorial's image and its other charts are replaced. The nodes already have the
  * images of these sources, and install/dockerfile.e2e.ts runs the Dockerfile. A Prometheus on this machine scrapes the
  * pods with the shipped jobs, and Chaos Mesh is compiled. The tutorial's picture is the top 471 pixels of
  * `e2e/output/tutorial-rollout.png`.
  */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { findFreePort } from "../../lib/testing/free-port.ts";
-import { runProcess } from "../../lib/testing/run-process.ts";
 import packageJson from "../../package.json" with { type: "json" };
 import { openBrowser } from "../../testkit/browser.ts";
 import { runDocCommands } from "../../testkit/docs/command-runner.ts";
 import { install } from "../../testkit/programs/programs.ts";
 import { lazy, step, useCleanup } from "../../testkit/scenario.ts";
-import { root } from "../../tools/image/bundle.ts";
-import { testArgoHealth } from "./argo-cd-health.ts";
 import { chaosMeshPrograms, installChaosMeshChart, installCompiledChaosMesh } from "./cluster/chaos-mesh.ts";
-import { existingKubeconfig, useCluster } from "./cluster-fixture.ts";
 import { definePrometheusKinds } from "./install.ts";
 import { waitForSeries } from "./monitoring/dashboard-queries.ts";
 import { bundlePage, drawDashboard } from "./monitoring/draw-dashboards.ts";
 import { type Prometheus, startPrometheus } from "./monitoring/prometheus.ts";
 import { buildScrapeJobs } from "./monitoring/prometheus-config.ts";
-import { openTerminal } from "./on-call-shell-fixture.ts";
 import { testFirstProof } from "./plugin/first-proof.ts";
 import { repository } from "./production-manifest-fixture.ts";
+import { isLocal, useTutorialCluster } from "./tutorial-fixture.ts";
 
-const isLocal = existingKubeconfig === undefined;
-const openCluster = useCluster(isLocal ? ["eu-west-1", "eu-north-1", "us-east-1", "ap-south-1"] : undefined);
+const openTutorial = useTutorialCluster();
 const defer = useCleanup();
 const output = join(import.meta.dirname, "../output");
 const stepMs = 2_000;
 
-/** The cluster, and a terminal in the clone whose `docker` only prints its arguments. */
-const prepared = lazy(async () => {
+const prepared = lazy(() => {
   // Compiling these later would stall the swarm.
   install("prometheus");
   if (isLocal) for (const name of chaosMeshPrograms) install(name);
-  const { suite, cluster } = await openCluster();
-  const { directory, env } = openTerminal(suite);
-  writeFileSync(join(directory, "bin", "docker"), '#!/bin/sh\necho "not run: docker $*"\n', { mode: 0o755 });
-  return { suite, cluster, folder: { directory, env }, clone: { directory: root, env } };
+  return openTutorial();
 });
 
 const installed = step("tutorial: the operator is installed with Helm, from the image that was built", async () => {
@@ -52,22 +43,8 @@ const installed = step("tutorial: the operator is installed with Helm, from the 
   for (const tag of [packageJson.version, "0.2.0"]) expect(printed).toContain(` -t ${repository}:${tag} `);
 });
 
-const readme = step("readme: its resource starts as printed, and settles a payment", async () => {
-  await installed();
-  const { suite, clone } = await prepared();
-  const blocks = [...readFileSync(join(root, "README.md"), "utf8").matchAll(/^```yaml\n(.*?)^```/gms)];
-  await suite.kubectl(["create", "namespace", "readme"]);
-  await suite.kubectl(["apply", "-n", "readme", "-f", "-"], blocks.map(([, text]) => text).join("---\n"));
-  await suite.kubectl(["wait", "-n", "readme", "--for=condition=Ready", "vsw", "--all", "--timeout=10m"]);
-  const submit = ["swarm", "submit", "--today", "manifests/samples/first-payment.xml", "-n", "readme"];
-  const { stdout, stderr } = await runProcess("kubectl", submit, { cwd: root, env: clone.env });
-  expect(stdout, stderr).toMatch(/^pacs\.002 ACSC/);
-  await suite.kubectl(["delete", "namespace", "readme", "--timeout=5m"]);
-  return stdout;
-});
-
 const paid = step("tutorial: a swarm is applied, and settles a payment that can be proven", async () => {
-  await readme();
+  await installed();
   const { clone, folder } = await prepared();
   return [
     await runDocCommands("tutorial/first-cluster.md#2-apply-a-swarm", clone),
@@ -125,12 +102,7 @@ const survived = step("tutorial: the chaos experiment's hypothesis holds", async
   return await runDocCommands("tutorial/first-cluster.md#4-run-a-chaos-experiment", clone);
 });
 
-const judged = step("argo cd: that swarm is healthy, degraded without a quorum, and suspended", async () => {
-  await survived();
-  return await testArgoHealth((await prepared()).suite, "trial", "trial");
-});
-
 step("tutorial: everything is cleaned up", async () => {
-  await judged();
+  await survived();
   await runDocCommands("tutorial/first-cluster.md#clean-up", (await prepared()).clone);
 });

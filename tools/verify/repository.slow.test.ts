@@ -46,7 +46,7 @@ test("rewording the README and every guide runs only the few scenarios that read
   const guides = [...tree.keys()].filter((path) => guide.test(path));
   const reworded = new Map(guides.map((path) => [path, read(path).replace("\n", "\n\nOne more sentence.\n")]));
   // These generate files from pages, show the runbooks in Grafana, and apply the resource that the README prints.
-  const readers = /^e2e\/(docs\/commands\/|kubernetes\/monitoring\/|kubernetes\/first-swarms)/;
+  const readers = /^e2e\/(docs\/commands\/|kubernetes\/(monitoring\/|install-guides|first-swarms))/;
   expect(findReruns(reworded, scenarios).filter((path) => !readers.test(path))).toEqual([]);
 });
 

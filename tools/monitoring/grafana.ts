@@ -44,7 +44,7 @@ import {
 import { DataqueryBuilder } from "@grafana/grafana-foundation-sdk/prometheus";
 import { PanelBuilder as Stat } from "@grafana/grafana-foundation-sdk/stat";
 import { PanelBuilder as TimeSeries } from "@grafana/grafana-foundation-sdk/timeseries";
-import { type Dashboard, none, type Panel } from "./panel.ts";
+import { allSeats, type Dashboard, none, type Panel } from "./panel.ts";
 import { panelId } from "./panel-id.ts";
 import { runbookOf } from "./runbooks-dashboard.ts";
 import { noData, toneColors } from "./verdict.ts";
@@ -96,7 +96,7 @@ export function buildGrafanaDashboard({ name, title, description, rows }: Dashbo
         .query('label_values(validator_info{swarm="$swarm"}, seat)')
         .multi(true)
         .includeAll(true)
-        .allValue(".*")
+        .allValue(allSeats)
         .current({ text: "All", value: "$__all" })
         .refresh(VariableRefresh.OnTimeRangeChanged)
         .sort(VariableSort.AlphabeticalAsc),

@@ -45,6 +45,8 @@ export interface Dashboard {
 export const swarmSelectors: Selectors = createSelectors('swarm="$swarm"');
 /** Selectors for the chosen seats of that swarm. */
 export const seatSelectors: Selectors = createSelectors('swarm="$swarm",seat=~"$seat"');
+/** What `$seat` is for "All". It matches no empty label, because gateways and archivers report their processes too. */
+export const allSeats = ".+";
 /** Selectors for series that belong to no swarm. */
 export const globalSelectors: Selectors = createSelectors("");
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import { patientNow } from "../../../lib/testing/cpu-speed-clock.ts";
 import { dashboards } from "../../../tools/monitoring/generated-files.ts";
-import type { Panel } from "../../../tools/monitoring/panel.ts";
+import { allSeats, type Panel } from "../../../tools/monitoring/panel.ts";
 import { noData } from "../../../tools/monitoring/verdict.ts";
 import type { Prometheus, Series } from "./prometheus.ts";
 
@@ -13,7 +13,7 @@ const scrapeIntervalMs = 1_000;
 const scrapeDelayMs = 3 * scrapeIntervalMs;
 /** Replaces the variables as Grafana does. */
 export const interpolateVariables = (expr: string, swarm = "default/quickstart") =>
-  expr.replaceAll("$swarm", swarm).replaceAll("$seat", ".*").replaceAll("$__rate_interval", "10s");
+  expr.replaceAll("$swarm", swarm).replaceAll("$seat", allSeats).replaceAll("$__rate_interval", "10s");
 
 /** Names a series as Grafana does. Throws if it lacks a label that the legend uses. */
 export const formatLegend = (legend: string, labels: Series["labels"]) =>

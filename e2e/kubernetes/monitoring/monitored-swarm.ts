@@ -30,7 +30,9 @@ export async function startMonitoredSwarm(
   defer(stopSwarm);
   const swarm = await startSwarm("quickstart", spec, { linked: true, directory: join(directory, "swarm") });
   running.defer(swarm.close);
-  // Without a checkpoint the recovery point is infinite, and its alert fires.
+  const load = await startLoad(swarm, loadIntervalMs);
+  running.defer(load.stop);
+  // Without a checkpoint the recovery point is infinite, and its alert fires. A resting chain takes minutes to write one.
   await takeCheckpoint(swarm, "first");
   const probes = await serveProbes({ host: "127.0.0.1", port: 0 }, { scrape: swarm.cluster.metrics.scrape });
   running.defer(() => probes.close());
@@ -47,8 +49,6 @@ export async function startMonitoredSwarm(
     rules: loadAcceleratedRules(),
   });
   defer(() => prometheus.close());
-  const load = await startLoad(swarm, loadIntervalMs);
-  running.defer(load.stop);
   const stop = new AbortController();
   running.defer(() => stop.abort());
   void sendFiles(swarm, stop.signal);

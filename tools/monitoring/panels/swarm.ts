@@ -101,10 +101,19 @@ export const swarm: Dashboard = {
     [
       {
         title: "Held, queued and scheduled payments",
-        description: "held: for the creditor's bank. queued: for funds. scheduled: for their date.",
+        description:
+          "What they wait for. held: the creditor's bank. queued: funds. scheduled: their date. under-review: a review. awaits-funder: a funder.",
         view: "lines",
         unit: "short",
         queries: [{ expr: `max by (reason) (${of("ledger_pending_payments")})`, legend: "{{reason}}" }],
+        // The fifth colour of Grafana's palette is red, which means a fault here.
+        colors: {
+          held: "yellow",
+          queued: "blue",
+          scheduled: "orange",
+          "under-review": "purple",
+          "awaits-funder": "green",
+        },
       },
       {
         title: "Leader scores",
